@@ -3,7 +3,8 @@
  * again as soon as it has its answer, so that as many operations are open as there are clients), 50 % reads,
  * 25 % writes, 25 % cas; really run, so linearizable. Written as JSON lines or as Jepsen's EDN, block by block.
  */
-import { closeSync, openSync, writeSync } from 'node:fs';
+import { closeSync, openSync, writeFileSync } from 'node:fs';
+import { gzipSync } from 'node:zlib';
 import { random } from '../src/base/random.ts';
 
 export interface Shape {
@@ -140,13 +141,15 @@ class Run {
   }
 }
 
-/** A file that is written line by line, block by block. */
+/** A file that is written line by line, block by block; gzipped if its name says so. */
 export class Lines {
   readonly #file: number;
+  readonly #isGzip: boolean;
   #text = '';
 
   constructor(path: string) {
     this.#file = openSync(path, 'w');
+    this.#isGzip = path.endsWith('.gz');
   }
 
   line(text: string): void {
@@ -160,7 +163,7 @@ export class Lines {
   }
 
   #flush(): void {
-    writeSync(this.#file, this.#text);
+    writeFileSync(this.#file, this.#isGzip ? gzipSync(this.#text, { level: 1 }) : this.#text);
     this.#text = '';
   }
 }

@@ -1,0 +1,63 @@
+/**
+ * Time and memory of `hermes check` on one large history of 30 clients, in EDN.
+ *
+ *     npm run build && node bench/large.ts FILE [--operations 5e7] [--keys 5000] [--at-once KEYS]
+ *
+ * FILE is written if it is not there, gzipped if its name ends in .gz, and stays: writing takes longer than judging.
+ * `--at-once`: so many keys are in use at a time, as in Jepsen's tests; default: all, to the end.
+ */
+import { spawnSync } from 'node:child_process';
+import { existsSync, statSync } from 'node:fs';
+import { cpus } from 'node:os';
+import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
+import { writeHistory } from './check-histories.ts';
+
+const { values: flags, positionals } = parseArgs({
+  allowPositionals: true,
+  options: {
+    operations: { type: 'string', default: '5e7' },
+    keys: { type: 'string', default: '5000' },
+    'at-once': { type: 'string' },
+  },
+});
+const [path] = positionals;
+if (path === undefined) {
+  console.error('Name a file to write, as in: node bench/large.ts /var/tmp/large.edn');
+  process.exit(2);
+}
+
+if (!existsSync(path)) {
+  console.log(`writing ${path}`);
+  writeHistory(path, {
+    operations: Number(flags.operations),
+    clients: 30,
+    values: 0,
+    lostPermille: 0,
+    keys: Number(flags.keys),
+    keysAtOnce: Number(flags['at-once'] ?? flags.keys),
+    notation: 'edn',
+  });
+}
+
+/** Loaded into the command: at its end it tells what it used, with all its threads. */
+const METER = `data:text/javascript,
+  import { writeSync } from 'node:fs';
+  import { isMainThread } from 'node:worker_threads';
+  if (isMainThread) process.on('exit', () => writeSync(3, JSON.stringify(process.resourceUsage())));`;
+
+const program = fileURLToPath(new URL('../bin/run.js', import.meta.url));
+const began = performance.now();
+const { status, signal, output } = spawnSync(
+  process.execPath,
+  ['--import', METER, program, 'check', '--init', '0', path],
+  { stdio: ['ignore', 'inherit', 'inherit', 'pipe'], encoding: 'utf8' },
+);
+if (status !== 0) throw new Error(`hermes check ended with ${status ?? signal}`);
+const used = JSON.parse(output[3] as string) as NodeJS.ResourceUsage;
+const figures = [
+  `${(statSync(path).size / 1e9).toFixed(1)} GB in ${Math.round((performance.now() - began) / 1e3)} s`,
+  `${Math.round((used.userCPUTime + used.systemCPUTime) / 1e6)} s of CPU`,
+  `${Math.round(used.maxRSS / 1024)} MB of memory`,
+];
+console.log(`\n${figures.join(', ')}; ${cpus().length} cores, ${cpus()[0]?.model}`);
