@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { Worker } from 'node:worker_threads';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { writeHistory } from '../../../bench/check-histories.ts';
 import { random } from '../../base/random.ts';
@@ -47,6 +48,21 @@ function queueLines(events: number): string {
 }
 
 const endless = { limits: { steps: Number.MAX_SAFE_INTEGER, bytes: Number.MAX_SAFE_INTEGER } };
+
+test('no thread is left of a history that is searched in parts', { timeout: 180_000 }, async () => {
+  const path = join(dir, 'parts.jsonl');
+  writeHistory(path, { operations: 560_000, clients: 5, values: 3, lostPermille: 0, keys: 5e6 });
+  const threads: Worker[] = [];
+  const note = (thread: Worker): number => threads.push(thread);
+  process.on('worker', note);
+  const { verdict } = await checkFile(
+    { path, request: { algorithm: 'frontier' } },
+    { timeLimitS: undefined, memoryMb: undefined, workers: 2 },
+  ).finally(() => process.off('worker', note));
+  expect(verdict).toMatchObject({ valid: true, operations: 560_000 });
+  expect(threads.length).toBeGreaterThan(2);
+  await expect.poll(() => threads.filter(({ threadId }) => threadId !== -1).length).toBe(0);
+});
 
 describe('a check that is too wide', () => {
   test('is ended after its time, and names the operation that it did not pass', async () => {

@@ -96,11 +96,13 @@ export class FileChecker {
           reported = message.progress;
           onProgress?.(reported);
           found = reported.found ?? found;
-        } else if (message.type === 'help')
+        } else if (message.type === 'help') {
+          // Each part of a large history asks anew.
+          void this.#endHelpers();
           this.#helpers = new KeyHelpers(message, this.#limits.memoryMb, (news) =>
             tell({ type: 'news', news }),
           );
-        else {
+        } else {
           usable = true;
           if (message.type === 'checked') resolve(message);
           else reject(new UserError(message.message, message.hint));
