@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { checkProgress } from './check-progress.ts';
 
-test('one line every five seconds: what was read and how long the rest takes, then keys', () => {
+test('a line now and then: what was read, then keys, and how long the rest of each takes', () => {
   const lines: string[] = [];
   let clock = 0;
   const progress = checkProgress(
@@ -12,9 +12,12 @@ test('one line every five seconds: what was read and how long the rest takes, th
     clock = ms;
     progress({ done, of, ...(read !== undefined && { read }) });
   };
-  say(4000, 0.1);
+  say(1000, 0.1);
   say(6000, 0.2);
   say(7000, 0.3);
-  say(20_000, undefined, 12, 5000);
-  expect(lines).toEqual(['read 20 %, 24 s left', 'judged 12 of 5,000 keys']);
+  say(17_000, undefined, 1000, 5000);
+  expect(lines).toEqual([
+    'read 20 %, about 25 s left',
+    'judged 1,000 of 5,000 keys, about 40 s left',
+  ]);
 });

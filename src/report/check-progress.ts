@@ -1,25 +1,32 @@
 /** Progress of the check of a large history: a line now and then. */
-import { count, duration } from '../base/figures.ts';
+import { count } from '../base/figures.ts';
+import { leftText, msLeft } from '../base/time-left.ts';
 import type { CheckProgress } from '../checkers/linearizable.ts';
 
-/** Time to the first line, and between lines. */
-const EVERY_MS = 5000;
+/** Time to the first line, and at least between lines. */
+const EVERY_MS = 2000;
+/** Later the time between lines is this share of the time so far, so that half an hour fills one screen. */
+const SHARE = 0.2;
 
 /** Returns a function that takes the progress, which comes many times a second. */
 export function checkProgress(
   tell: (line: string) => void,
   now: () => number = () => performance.now(),
 ): (progress: CheckProgress) => void {
-  const began = now();
-  let told = began;
+  /** When the step at hand began: reading, or judging. */
+  let began = now();
+  let [told, heard, wasReading] = [began, began, true];
   return ({ read, done, of }) => {
     const at = now();
-    if (at - told < EVERY_MS) return;
+    const isReading = read !== undefined;
+    if (isReading !== wasReading) began = heard;
+    [heard, wasReading] = [at, isReading];
+    if (at - told < Math.max(EVERY_MS, SHARE * (at - began)) || (read ?? of) === 0) return;
     told = at;
-    if (read !== undefined && read > 0)
-      tell(
-        `read ${Math.floor(100 * read)} %, ${duration(((at - began) * (1 - read)) / read)} left`,
-      );
-    else if (of > 0) tell(`judged ${count(done)} of ${count(of)} keys`);
+    const far = isReading
+      ? `read ${Math.floor(100 * read)} %`
+      : `judged ${count(done)} of ${count(of)} keys`;
+    const left = leftText(msLeft(read ?? done / of, 1, at - began));
+    tell(left === undefined ? far : `${far}, ${left}`);
   };
 }
