@@ -125,7 +125,11 @@ export class PackedCheck {
     this.#ask = ask;
     this.#sampled = sampled;
     this.#outcomes = keys.map(() => undefined);
-    this.#planting = plantingOrder(keys.map(({ columns }) => columns.n));
+    const share = history.allKeys ? keys.length / history.allKeys : 1;
+    this.#planting = plantingOrder(
+      keys.map(({ columns }) => columns.n),
+      share,
+    );
   }
 
   /** Event number of the invocation of each row. */

@@ -41,12 +41,12 @@ export interface Planting {
   readonly sure: ReadonlySet<number>;
 }
 
-/** The largest keys first; `sizes`: how many operations each has. */
-export function plantingOrder(sizes: readonly number[]): Planting {
+/** The largest keys first; `sizes`: how many operations each has; `share`: of all keys, where these are some. */
+export function plantingOrder(sizes: readonly number[], share = 1): Planting {
   const size = (key: number): number => sizes[key] as number;
   const order = [...sizes.keys()].sort((x, y) => size(y) - size(x));
   const sure = new Set<number>();
-  let rows = ROWS_MAX;
+  let rows = ROWS_MAX * share;
   for (const key of order) {
     if (rows < 0) break;
     sure.add(key);

@@ -19,13 +19,13 @@ interface Group {
   n: number;
   /** Event number of the last operation. */
   event: number;
+  /** Those that ended after later ones were put away. */
+  readonly late: Int32Array[];
 }
 
 export class KeyGroups {
   readonly #file = new ScratchFile();
   readonly #groups: readonly Group[];
-  /** Those that ended after later ones were put away, of all groups. */
-  readonly #late: Int32Array[] = [];
 
   constructor(groups: number) {
     this.#groups = Array.from({ length: Math.min(GROUPS_MAX, Math.ceil(groups)) }, () => ({
@@ -33,15 +33,19 @@ export class KeyGroups {
       last: new Int32Array(PIECE),
       n: 0,
       event: -1,
+      late: [],
     }));
   }
 
-  /** Puts away the operation that stands there. */
+  /** Puts away the operation that stands there, which gets the number that its key has in the group. */
   put(ops: Int32Array, at: number): void {
-    const group = this.#groups[this.#groupOf(ops[at + KEY] as number)] as Group;
+    const key = ops[at + KEY] as number;
+    // Those without a key (−1) belong to the first group, and stay without.
+    const group = this.#groups[Math.max(0, key) % this.count] as Group;
+    ops[at + KEY] = Math.floor(key / this.count);
     const event = ops[at + EVENT] as number;
     if (event < group.event) {
-      this.#late.push(ops.slice(at, at + STRIDE));
+      group.late.push(ops.slice(at, at + STRIDE));
       return;
     }
     group.event = event;
@@ -62,26 +66,25 @@ export class KeyGroups {
     for (const [ops] of whole.operations.pieces(true))
       for (let at = 0; at < ops.length; at += STRIDE) this.put(ops, at);
     const operations = this.#operations(group);
-    const perKey = whole.perKey.map((n, key) => (this.#groupOf(key - 1) === group ? n : 0));
-    return { ...whole, n: operations.n, operations, perKey };
+    const keys: (number | string)[] = [];
+    const counts = [group === 0 ? (whole.perKey[0] as number) : 0];
+    for (let key = group; key < whole.keys.length; key += this.count) {
+      keys.push(whole.keys[key] as number | string);
+      counts.push(whole.perKey[key + 1] as number);
+    }
+    const perKey = Int32Array.from(counts);
+    return { ...whole, n: operations.n, operations, keys, perKey, allKeys: whole.keys.length };
   }
 
   close(): void {
     this.#file.close();
   }
 
-  /** Those without a key (−1) are a group with others. */
-  #groupOf(key: number): number {
-    return (key + 1) % this.#groups.length;
-  }
-
   /** All operations of a group, in the order of their invocations. */
   #operations(group: number): Operations {
-    const { pieces, last, n } = this.#groups[group] as Group;
+    const { pieces, last, n, late } = this.#groups[group] as Group;
     const operations = new Operations();
-    const late = this.#late
-      .filter((ops) => this.#groupOf(ops[KEY] as number) === group)
-      .sort((x, y) => (x[EVENT] as number) - (y[EVENT] as number));
+    late.sort((x, y) => (x[EVENT] as number) - (y[EVENT] as number));
     let next = 0;
     const addLate = (before: number): void => {
       for (

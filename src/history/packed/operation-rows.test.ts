@@ -125,7 +125,10 @@ describe('from a file', () => {
     ['in no order', (x: Row, y: Row) => (x.text < y.text ? -1 : 1)],
     ['the last first', (x: Row, y: Row) => y.begin - x.begin],
   ])('%s, all are read before the first is judged', async (_, compare) => {
-    const parts = await inParts(all.toSorted(compare));
-    expect(parts.map(({ n }) => n)).toEqual([all.length]);
+    const table = all.toSorted(compare);
+    const parts = await inParts(table);
+    expect(parts.flatMap((part) => told(part)).toSorted()).toEqual(
+      told(packText(written(table))).toSorted(),
+    );
   });
 });

@@ -26,6 +26,8 @@ export interface PackedHistory {
   readonly operations: Operations;
   readonly words: readonly string[];
   readonly keys: readonly (number | string)[];
+  /** It is a part of a history that has so many keys. */
+  readonly allKeys?: number;
   /** Operations of each key, one place on; first those without a key. */
   readonly perKey: Int32Array;
   readonly values: Values;

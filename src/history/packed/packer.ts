@@ -3,6 +3,7 @@
  * false: then the ordinary reader says what is wrong, or reads it.
  */
 import type { Value } from '../../base/operation.ts';
+import { UserError } from '../../base/user-error.ts';
 import type { FinalSample, HistoryHeader, NemesisEvent } from '../event.ts';
 import { type Independent, asKey } from '../independent.ts';
 import { mixesText } from '../same-text.ts';
@@ -73,6 +74,8 @@ export class Packer {
   /** Per word: is what such operations say written; is it a read. */
   readonly #writes: boolean[] = [];
   readonly #isRead: boolean[] = [];
+  /** It is too large for the ordinary reader. */
+  #isPutAway = false;
   #reads = 0;
   #nils = 0;
   readonly #independent: Independent | undefined;
@@ -118,6 +121,7 @@ export class Packer {
   /** Takes an event with its number; false: it is none that can be packed. */
   add(event: Scanned, index: number): boolean {
     const slot = this.#open.slot(event.process);
+    if (index > INDEX_MAX && this.#isPutAway) throw tooLong();
     if (slot < 0 || index > INDEX_MAX) return false;
     const open = this.#open.at(slot);
     if (event.type === INVOKE) {
@@ -172,6 +176,7 @@ export class Packer {
         if (((ops[at + KIND] as number) & 3) !== OPEN) groups.put(ops, at);
         else this.#open.open(slots[next++] as number, open.copy(ops, at));
     this.#operations = open;
+    this.#isPutAway = true;
   }
 
   /** What is kept, after the last event. */
@@ -277,6 +282,13 @@ export class Packer {
     this.#counts[at] = rank + 1;
     return rank;
   }
+}
+
+function tooLong(): UserError {
+  return new UserError(
+    'the events of so large a history may be numbered up to 2,147,483,647, and these go beyond.',
+    'Keys are judged each by itself: share them out among several files, each numbered from 0.',
+  );
 }
 
 /** What stands behind the key. */

@@ -54,7 +54,11 @@ export interface Parts {
 /** Some 400 MB as they are read, and 900 MB while they are judged. */
 const ROOM = 12_000_000;
 /** How many parts a history has for each time that it fills the room. */
-const PARTS = 3;
+const PARTS = 8;
+/** A key takes as much memory as so many operations while it is judged. */
+const KEY_WEIGHT = 24;
+/** Once operations are put away they fill no more than this share of the room. */
+const KEPT = 1 / 32;
 const ROWS = 1_000_000;
 
 /** Bytes that tell the format and the kind of transactions. */
@@ -145,6 +149,8 @@ export class Reading {
   #reader: EventReader | undefined;
   /** Undefined: memory has room for all. */
   groups: KeyGroups | undefined;
+  /** Operations that were open, and stayed, when others were put away last. */
+  #open = 0;
   #refused = false;
   /** Was room made for the whole file? */
   #expects = false;
@@ -162,11 +168,14 @@ export class Reading {
     const packer = this.#reader?.packer;
     if (parts === undefined || packer === undefined) return;
     const { room = ROOM, names } = parts;
-    if (packer.size < room) return;
-    this.#refused = packer.mayMixText || !packer.words.every((word) => names.includes(word));
+    const load = packer.size + KEY_WEIGHT * packer.keys.length;
+    if (this.groups === undefined ? load < room : packer.size < 2 * this.#open + KEPT * room)
+      return;
+    this.#refused = !packer.words.every((word) => names.includes(word));
     if (this.#refused) return;
-    this.groups ??= new KeyGroups(((packer.size / room) * PARTS) / share);
+    this.groups ??= new KeyGroups(((load / room) * PARTS) / share);
     packer.putAway(this.groups);
+    this.#open = packer.size;
   }
 
   /** −1: it is not of a usual form. */

@@ -4,6 +4,7 @@
  */
 import type { Value } from '../../base/operation.ts';
 import { usualForm } from '../same-text.ts';
+import { LargeMap } from './large-map.ts';
 
 export const NIL = -1;
 /** No value at all. */
@@ -15,9 +16,9 @@ const FIRST = -2;
 
 export class Values {
   readonly #table: Value[] = [];
-  readonly #plain = new Map<number | string, number>();
+  readonly #plain = new LargeMap<number | string>();
   /** Lists and bytes, by their text. */
-  readonly #structured = new Map<string, number>();
+  readonly #structured = new LargeMap<string>();
 
   /** Texts that are numbers, or have another form: the ordinary reader knows whether they stand for those. */
   get saysNumbers(): boolean {
@@ -48,9 +49,7 @@ export class Values {
     return id === NIL ? null : (this.#table[FIRST - id] as Value);
   }
 
-  #of<K>(ids: Map<K, number>, name: K, x: Value): number {
-    let id = ids.get(name);
-    if (id === undefined) ids.set(name, (id = FIRST + 1 - this.#table.push(x)));
-    return id;
+  #of<K>(ids: LargeMap<K>, name: K, x: Value): number {
+    return ids.get(name) ?? ids.add(name, FIRST + 1 - this.#table.push(x));
   }
 }

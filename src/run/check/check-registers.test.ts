@@ -7,7 +7,7 @@ import { type Random, random } from '../../base/random.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { writtenHistory } from '../../history/formats/write-history.ts';
 import { readPacked } from '../../history/packed/read-packed.ts';
-import type { CheckJob } from './checked.ts';
+import type { CheckJob, Checked } from './checked.ts';
 import { checkJob } from './check-job.ts';
 import { RegisterCheck } from './check-registers.ts';
 
@@ -93,6 +93,39 @@ test.each([
   const wrong = ({ verdict }: typeof whole): unknown =>
     verdict.valid === false && new Set(verdict.anomalies.map(({ key }) => key));
   expect(parted && wrong(parted)).toEqual(wrong(whole));
+});
+
+/** The check of a table of events, in parts. */
+async function inParts(name: string, rows: readonly string[]): Promise<Checked | undefined> {
+  const path = join(dir, name);
+  await writeFile(path, ['process,event,op,key,value,index', ...rows].join('\n'));
+  const registers = new RegisterCheck({ path, request: {} }, () => {}, undefined);
+  const take = registers.take.bind(registers);
+  const rest = await readPacked(path, { parts: { names: registers.names, room: 100_000, take } });
+  return rest && registers.finish(rest);
+}
+
+/** On each of 400 keys a thousand operations, the last of which sees what nobody wrote. */
+function allWrong(): string[] {
+  return Array.from({ length: 400_000 }, (_, i) => {
+    const call = `${i < 399_600 ? 'write' : 'read'},${i % 400},${i}`;
+    return `0,invoke,${call},\n0,ok,${call},`;
+  });
+}
+
+test('where more is wrong than can be explained, the rest is left out and counted', async () => {
+  const { verdict, notes } = (await inParts('wrong.csv', allWrong())) as Checked;
+  expect(verdict).toMatchObject({ valid: false, keys: 400, operations: 400_000 });
+  const anomalies = verdict.valid === false ? verdict.anomalies : [];
+  expect(anomalies[0]?.why).toMatch(/returned 399600/);
+  expect(notes).toContain(
+    `so much is wrong that the check left out ${400 - anomalies.length} keys`,
+  );
+}, 120_000);
+
+test('a large history with too many events is refused', async () => {
+  const rows = [...allWrong(), `0,invoke,read,1,,${2 ** 31}`];
+  await expect(inParts('long.csv', rows)).rejects.toThrow(/up to 2,147,483,647/);
 });
 
 /** Keys are written one after the other. Some of the first are read without an answer, the last ones with one. */

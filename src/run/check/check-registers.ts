@@ -3,14 +3,16 @@
  * keys after the others; of these parts only sums are kept.
  */
 import { basename } from 'node:path';
+import { plural } from '../../base/figures.ts';
 import { packedCheck } from '../../checkers/check-packed.ts';
-import { type KeySum, type Told, sumOf, verdictOf } from '../../checkers/key-sum.ts';
+import { type KeySum, type Told, emptySum, sumOf, verdictOf } from '../../checkers/key-sum.ts';
 import type { CheckProgress } from '../../checkers/linearizable.ts';
 import { REGISTER_OPERATIONS } from '../../checkers/packed-columns.ts';
 import { nilReadIn } from '../../history/history-parser.ts';
 import type { PackedHistory } from '../../history/packed/packed-history.ts';
 import type { Parts } from '../../history/packed/read-packed.ts';
 import type { CheckJob, Checked } from './checked.ts';
+import { explainable } from './explainable.ts';
 import { type Helpers, judgeKeys } from './key-team.ts';
 import { readingNotes } from './reading-notes.ts';
 
@@ -23,6 +25,8 @@ export class RegisterCheck implements Parts {
   #sum: KeySum | undefined;
   #ms = 0;
   #workers = 1;
+  /** Keys that were left out, since more is wrong already than can be explained. */
+  #left = 0;
 
   constructor(
     job: CheckJob,
@@ -36,7 +40,12 @@ export class RegisterCheck implements Parts {
 
   /** Judges the keys of one part. False: the general check has to judge the whole history. */
   async take(part: PackedHistory): Promise<boolean> {
-    return (await this.#judge(part, true)) !== undefined;
+    const sum = this.#sum;
+    if (sum === undefined || explainable(sum.anomalies).length === sum.anomalies.length)
+      return (await this.#judge(part, true)) !== undefined;
+    this.#left += part.keys.length;
+    this.#sum = sumOf(sum, emptySum(part.n, part.keys.length));
+    return true;
   }
 
   /** Judges the rest, or all if there were no parts. Undefined: the general check has to judge the history. */
@@ -57,6 +66,9 @@ export class RegisterCheck implements Parts {
         ...((model ?? header.model) === undefined
           ? [modelNote(plain ? 'register' : 'cas-register')]
           : []),
+        ...(this.#left > 0
+          ? [`so much is wrong that the check left out ${plural(this.#left, 'key')}`]
+          : []),
       ],
     };
     if (verdict.valid !== false) return { ...answer, shown: { header, events: [], nemesis } };
@@ -73,7 +85,7 @@ export class RegisterCheck implements Parts {
       this.#onProgress({
         ...progress,
         done: judged + done,
-        of: Math.max(of, history.keys.length),
+        of: Math.max(of, history.allKeys ?? 0),
       });
     const ask = { ...this.#ask(history), onProgress, last: true, partial };
     const check = packedCheck(history, ask);

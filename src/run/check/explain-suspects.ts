@@ -12,6 +12,7 @@ import { readOperations } from '../../history/read-operations.ts';
 import { hasOtherForm } from '../../history/same-text.ts';
 import { evidenceOf } from '../results.ts';
 import type { CheckJob } from './checked.ts';
+import { explainable } from './explainable.ts';
 import { withStates } from './possible-states.ts';
 
 /**
@@ -26,7 +27,8 @@ export async function explainSuspects(
   ask: CheckRequest,
 ): Promise<{ readonly verdict: Invalid; readonly shown: History } | undefined> {
   const { header, nemesis } = packed;
-  const named = verdict.anomalies.map(({ operations, optional = [] }) => [operations, optional]);
+  const suspects = explainable(verdict.anomalies);
+  const named = suspects.map(({ operations, optional = [] }) => [operations, optional]);
   const events = await readOperations(path, new Set(named.flat(2)), packed.n, map);
   const read = { header, events, nemesis };
   const { history } = splitKeys(read, packed.split ? 'yes' : 'no');
@@ -34,9 +36,9 @@ export async function explainSuspects(
   if (showsLists(history.events) || withoutVersions(history) !== undefined) return undefined;
   const judged = checkHistory(history, { ...ask, checkers: ['linearizable'] });
   const again = withStates(judged, history, ask);
-  const explained = again.valid === false ? again.anomalies : [];
-  const whyOf = ({ key }: Anomaly): Anomaly | undefined => explained.find((a) => a.key === key);
-  if (verdict.anomalies.some((a) => a.detail?.['whole'] === true && whyOf(a) === undefined))
+  const explained = Map.groupBy(again.valid === false ? again.anomalies : [], ({ key }) => key);
+  const whyOf = ({ key }: Anomaly): Anomaly | undefined => explained.get(key)?.[0];
+  if (suspects.some((a) => a.detail?.['whole'] === true && whyOf(a) === undefined))
     return undefined;
   const anomalies = verdict.anomalies.map((anomaly) => {
     const found = whyOf(anomaly);
