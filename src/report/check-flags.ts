@@ -127,9 +127,12 @@ export function checkerNames(texts: readonly string[] | undefined): readonly str
   throw new UserError(`there is no checker "${odd}".`, choice(odd, CHECKER_NAMES));
 }
 
-/** Names of consistency models, separated by commas. Throws a `UserError` for one without a rule. */
+/** Names of consistency models, separated by commas, also as SQL and Clojure spell them. Throws a `UserError` for one without a rule. */
 export function consistencyModels(texts: readonly string[] = []): readonly string[] | undefined {
-  const names = allNames(texts);
+  const names = allNames(texts).map((typed) => {
+    const bare = typed.trim().replace(/^:/, '').replaceAll(/[ _]/g, '-').toLowerCase();
+    return CONSISTENCY_MODELS.find((name) => name.toLowerCase() === bare) ?? typed;
+  });
   if (names.length === 0) return undefined;
   const odd = names.find((name) => refusal(name) !== undefined);
   if (odd === undefined) return names;

@@ -250,6 +250,10 @@ describe('flags', () => {
 
   test('of consistency models: what has no rule is refused, with what was meant', () => {
     expect(consistencyModels(['PL-2,snapshot-isolation', 'PSI'])).toHaveLength(3);
+    expect(consistencyModels(['READ COMMITTED, :strong-pl-2'])).toEqual([
+      'read-committed',
+      'strong-PL-2',
+    ]);
     expect(consistencyModels(undefined)).toBeUndefined();
     const hint = (name: string): string | undefined => {
       try {
