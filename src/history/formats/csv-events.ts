@@ -18,7 +18,7 @@ import { Numerals, THOUSANDS } from './numerals.ts';
 import { parsePrinted } from './printed.ts';
 import type { RecordSink } from './record-sink.ts';
 import { Rows } from './rows.ts';
-import { isOperation, typeOf } from './words.ts';
+import { isOperation, outcomeOf, typeOf } from './words.ts';
 
 const SEPARATORS = ['\t', ';', ',', '|'];
 /** Columns under each other, as programs print them; in one blank only where every word is a name that we know. */
@@ -115,6 +115,10 @@ export class CsvEvents {
     else if (Object.keys(this.#map).length === 0)
       this.#sink.note(
         `columns: ${toldMap(columns, names).join(',')} (by the ${this.#line === 1 ? 'first row' : `row of names, line ${this.#line}`}; --map says otherwise)`,
+      );
+    else if (numbered(this.#map['start'] ?? this.#map['type'] ?? '', names.length) !== -1)
+      this.#sink.note(
+        `line ${this.#line} is taken as the names of the columns, and as no operation`,
       );
   }
 
@@ -239,16 +243,26 @@ function asTold([process = '', type = '', f = '']: readonly string[]): Columns |
 
 /** The columns of a table that begins with an event: all are numbered, and the cells are what they should be. */
 function unnamed(cells: readonly string[], map: ColumnMap): Columns | undefined {
-  const places = columnsIn(map).map(([field, told]) => [field, numbered(told, cells.length)]);
+  // Empty cells at the end of a row may be left out.
+  const places = columnsIn(map).map(([field, told]) => [field, numbered(told, Infinity)]);
   if (places.length === 0 || places.some(([, at]) => at === -1)) return undefined;
-  const columns = Object.fromEntries(places) as Columns;
-  const { process, f, type, start } = columns;
-  if (process === undefined || f === undefined) return undefined;
+  const { outcome, ...others } = Object.fromEntries(places) as Columns;
+  const columns = {
+    ...others,
+    ...(outcome !== undefined && { [others.type === undefined ? 'type' : 'outcome']: outcome }),
+  };
+  const { process, f = -1, type = -1, start } = columns;
+  if ((process ?? start) === undefined || cells[f] === undefined) return undefined;
   const fits =
-    start === undefined
-      ? type !== undefined && typeOf(cells[type]) !== undefined
-      : momentOf(cells[start]) !== undefined;
+    start === undefined ? outcomeOf(cells[type]) !== undefined : tellsTime(cells[start] ?? '');
   return fits ? columns : undefined;
+}
+
+/** With whatever marks between its digits. */
+function tellsTime(cell: string): boolean {
+  return (
+    /^[-+]?\d[\d\s.,'’]*(?:e[-+]?\d+)?$/i.test(plainWidth(cell)) || momentOf(cell) !== undefined
+  );
 }
 
 /** The cells of a row; undefined: a quote is open at its end. */
