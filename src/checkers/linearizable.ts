@@ -66,6 +66,8 @@ export interface CheckProgress {
   readonly of: number;
   /** Share of the file that was read, from 0 to 1; absent: all. */
   readonly read?: number;
+  /** The line at which reading into columns was given up: all events are kept as objects. */
+  readonly oddLine?: number | undefined;
   /** The key that is being searched; absent: between keys. */
   readonly key?: KeyName;
   /** Event of the operation whose return the search has not passed yet, and how many operations are open there. */

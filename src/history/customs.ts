@@ -36,6 +36,8 @@ export class Customs {
   takes(json: Json, text: string, line: number): boolean {
     for (const field of NUMBERS) {
       const text = json[field];
+      // A process may be called 1.2.
+      if (field === 'process' && typeof text === 'string' && /\D/.test(text)) continue;
       // A double does not hold longer times: they count from the first one.
       if (typeof text === 'string' && !(field === 'time' && text.length > 15))
         json[field] = numberIn(text) ?? text;
@@ -50,7 +52,7 @@ export class Customs {
       // Jepsen's transactions may bear any name.
       if (PLAIN.has(json['f'])) json['f'] = 'txn';
     }
-    if (json['type'] === 'fail' && typeof error === 'string' && saysTimedOut(error)) {
+    if (json['type'] === 'fail' && saysTimedOut(error)) {
       if (this.#timedOutIs === 'unknown') json['type'] = 'info';
       if (json['f'] !== 'read') this.#timedOut++;
     }

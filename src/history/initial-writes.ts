@@ -13,8 +13,7 @@ export type Initials = Readonly<Record<string, Value>>;
 export function withInitials(history: History, initials: Initials, model?: string): History {
   const { events } = history;
   const txns = events.some(({ f }) => f === 'txn');
-  const keys = txns ? keysOfTxns(events) : events.map(({ key }) => key);
-  const byName = new Map(keys.filter((key) => key !== undefined).map((key) => [String(key), key]));
+  const byName = keysOf(history);
   const writes = Object.entries(initials).map(([name, value]): Partial<HistoryEvent>[] => {
     const key = byName.get(name);
     if (key === undefined)
@@ -34,6 +33,12 @@ export function withInitials(history: History, initials: Initials, model?: strin
     .map((event, index) => ({ ...event, process: 'init', index, time: 0 }) as HistoryEvent);
   const others = events.map((event) => ({ ...event, index: event.index + first.length }));
   return { ...history, events: [...first, ...others] };
+}
+
+/** All keys, by their names as text. */
+export function keysOf({ events }: History): ReadonlyMap<string, number | string> {
+  const keys = keysOfTxns(events).filter((key) => key !== undefined);
+  return new Map(keys.map((key) => [String(key), key]));
 }
 
 function appends({ value }: HistoryEvent): boolean {

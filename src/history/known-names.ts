@@ -1,6 +1,10 @@
 /** Operations of a register by the names that clients of stores have for them. */
 import type { Value } from '../base/operation.ts';
 import type { History, HistoryEvent } from './event.ts';
+import { RESULT_NAMES } from './formats/fields.ts';
+import { isOutcome } from './formats/row-record.ts';
+import { typeOf } from './formats/words.ts';
+import { isValue } from './history-parser.ts';
 
 /** Without capitals and marks between words. */
 const MEANT: Readonly<Record<string, string>> = {
@@ -32,34 +36,63 @@ function bareName(f: string): string {
     .replaceAll(/[^a-z]/g, '');
 }
 
+/** What models call an operation of that name; it may be none that they know. */
+export function meaningOf(f: string): string {
+  const bare = bareName(f);
+  if (Object.hasOwn(STEPS, bare)) return 'add';
+  return Object.hasOwn(MEANT, bare) ? (MEANT[bare] as string) : bare;
+}
+
+/** Says which of these names stand for others. */
+export function namesNote(names: readonly string[]): string {
+  const told = names.filter((f) => meaningOf(f) !== f).map((f) => `${f} as ${meaningOf(f)}`);
+  return `operations: ${told.toSorted().join(', ')} (by their names)`;
+}
+
 /** The history with the names that models know, and a sentence on them; undefined: one is none of these. */
 export function withKnownNames(
   history: History,
   isKnown: (f: string) => boolean,
 ): { readonly history: History; readonly note: string } | undefined {
   const names = [...new Set(history.events.map(({ f }) => f))];
-  const meant = new Map(
-    names.map((f) => {
-      const bare = bareName(f);
-      const known = bare in STEPS ? 'add' : MEANT[bare];
-      return [f, known ?? (isKnown(bare) ? bare : f)];
-    }),
-  );
+  const meant = new Map(names.map((f) => [f, meaningOf(f)]));
   if (![...meant.values()].every(isKnown)) return undefined;
-  const changed = names.filter((f) => meant.get(f) !== f);
   const counted = counting();
   const events = history.events.map((event) => {
     const f = meant.get(event.f) as string;
     if (f === event.f) return event;
     return ASKING.has(f) ? { ...asked(event), f } : { ...event, ...counted(event), f };
   });
-  const told = changed.map((f) => `${f} as ${meant.get(f)}`).join(', ');
-  return { history: { ...history, events }, note: `operations: ${told} (by their names)` };
+  return { history: { ...history, events }, note: namesNote(names) };
 }
 
 /** What was found is the value of a question, wherever it stood. */
 function asked({ result = null, ...event }: HistoryEvent): HistoryEvent {
-  return { ...event, value: event.type === 'invoke' ? null : (event.value ?? result) };
+  const found = event.value ?? (isOutcome(result, null) ? null : result);
+  return { ...event, value: event.type === 'invoke' ? null : found };
+}
+
+/** Where no read has a value, what they found may stand in a field as `result`. Undefined: it does not. */
+export function withAnswers(
+  history: History,
+): { readonly history: History; readonly note: string } | undefined {
+  const isRead = ({ type, f }: HistoryEvent): boolean =>
+    type === 'ok' && (f === 'read' || f === 'get');
+  const reads = history.events.filter(isRead);
+  if (reads.some(({ value }) => value !== null)) return undefined;
+  const answer = (event: HistoryEvent, name: string): Value => {
+    const found: unknown = Reflect.get(event, name);
+    return isValue(found) && typeOf(found) === undefined ? found : null;
+  };
+  const name = RESULT_NAMES.find((each) => reads.some((event) => answer(event, each) !== null));
+  if (name === undefined) return undefined;
+  const events = history.events.map((event) =>
+    isRead(event) ? { ...event, value: answer(event, name) } : event,
+  );
+  return {
+    history: { ...history, events },
+    note: `no read has a value: their field "${name}" is taken as what they found`,
+  };
 }
 
 /** What a counter was told, event by event, as what is added; of one that was told nothing a value is the answer. */

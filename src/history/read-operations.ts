@@ -1,8 +1,7 @@
 /** The second reading of a history that was packed: its operations as objects, all or some. */
 import type { HistoryEvent } from './event.ts';
-import type { ColumnMap } from './formats/fields.ts';
 import { changed, readEvents } from './packed/read-packed.ts';
-import { readHistory } from './read.ts';
+import { type ReadOptions, readHistory } from './read.ts';
 
 /**
  * The operations with these event numbers (of their invocations), in order, of `all` that there are. A few
@@ -13,10 +12,10 @@ export async function readOperations(
   path: string,
   wanted: ReadonlySet<number>,
   all: number,
-  map?: ColumnMap,
+  options: ReadOptions = {},
 ): Promise<readonly HistoryEvent[]> {
-  if (2 * wanted.size < all) return readEvents(path, wanted, { map });
-  const { history } = await readHistory(path, { map });
+  if (2 * wanted.size < all) return readEvents(path, wanted, options);
+  const { history } = await readHistory(path, options);
   const open = new Set<number | string>();
   let missing = wanted.size;
   const events = history.events.filter(({ type, process, index }) => {

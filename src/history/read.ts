@@ -11,7 +11,7 @@ import { basename } from 'node:path';
 import { capital } from '../base/figures.ts';
 import { fileError } from '../base/file-error.ts';
 import { UserError } from '../base/user-error.ts';
-import type { Take } from './feeding.ts';
+import type { Between, Take } from './feeding.ts';
 import { CsvEvents } from './formats/csv-events.ts';
 import { EdnEvents } from './formats/edn-events.ts';
 import type { ColumnMap } from './formats/fields.ts';
@@ -32,6 +32,8 @@ export interface ReadOptions {
   readonly map?: ColumnMap | undefined;
   /** What a failure by time-out says. Default: that it failed. */
   readonly timedOut?: TimedOut | undefined;
+  /** Told how many bytes of the file were read, and how many it has. */
+  readonly onRead?: Between | undefined;
 }
 
 /** Reads a file in blocks. Throws a `UserError`. */
@@ -52,7 +54,7 @@ export async function readHistory(path: string, options: ReadOptions = {}): Prom
 
 async function readAs(path: string, options: ReadOptions, legacy: boolean): Promise<ReadHistory> {
   const { take, found } = reading(path, options);
-  await eachText(path, take, { legacy });
+  await eachText(path, take, { legacy, between: options.onRead });
   return found();
 }
 

@@ -41,7 +41,8 @@ export function asAsked(f: string, asked: Value, said: Value): Value | undefined
   });
 }
 
-function inUsualForm(value: Value): Value {
+/** The value with numbers in the place of texts that are some, and with letters composed. */
+export function inUsualForm(value: Value): Value {
   if (typeof value === 'string') return usualForm(value) ?? value;
   return Array.isArray(value) ? (value as readonly Value[]).map(inUsualForm) : value;
 }
@@ -83,12 +84,37 @@ export function inOneForm(
   const numbers = headed ? { history: given, changed: 0 } : replaced(given, numberIn);
   const { history, changed } = replaced(numbers.history, composedOf);
   const notes = [
-    numbers.changed > 0 &&
-      `numbers stand as text in ${eventsText(numbers.changed)}: "1" and 1 are taken as one value`,
+    numbers.changed > 0 && numbersNote(numbers.changed),
     changed > 0 &&
       `in ${eventsText(changed)} a text stands in another Unicode form (é as e and an accent): both are taken as one value, though the store may have changed it`,
   ];
   return { history, notes: notes.filter((note) => note !== false) };
+}
+
+/** Of so many events. */
+export function numbersNote(events: number): string {
+  return `numbers stand as text in ${eventsText(events)}: "1" and 1 are taken as one value`;
+}
+
+/** Answers with a function that gives a value of a flag the form that it has in the history: `--init 0` where "0" is read. */
+export function asIn({ events }: History): (value: Value) => Value {
+  const forms = new Map<Value, Value>();
+  eachPlain([...valuesOf(events)], (value) => forms.set(inUsualForm(value), value));
+  const formed = (value: Value): Value =>
+    Array.isArray(value)
+      ? (value as readonly Value[]).map(formed)
+      : (forms.get(inUsualForm(value)) ?? value);
+  return formed;
+}
+
+/** Does the text stand in any value of the history? */
+export function holds({ events }: History, text: string): boolean {
+  let found = false;
+  eachPlain(
+    [...valuesOf(events)],
+    (value) => (found ||= typeof value === 'string' && value.includes(text)),
+  );
+  return found;
 }
 
 function eventsText(n: number): string {

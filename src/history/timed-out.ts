@@ -10,8 +10,10 @@ export type TimedOut = 'failed' | 'unknown';
 const SAYS = /time[sd]?[-_ ]?out|deadline[-_ ]?exceeded/i;
 
 /** Is this the error of somebody who waited in vain? */
-export function saysTimedOut(error: string): boolean {
-  return SAYS.test(error);
+export function saysTimedOut(error: unknown): boolean {
+  return (
+    error !== undefined && SAYS.test(typeof error === 'string' ? error : JSON.stringify(error))
+  );
 }
 
 /** Of so many such failures, reads left out: they change nothing. */

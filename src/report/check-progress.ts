@@ -13,14 +13,15 @@ export function checkProgress(
   tell: (line: string) => void,
   now: () => number = () => performance.now(),
 ): (progress: CheckProgress) => void {
-  /** When the step at hand began: reading, or judging. */
+  /** When the step at hand began: a reading of the file, or judging. */
   let began = now();
-  let [told, heard, wasReading] = [began, began, true];
+  let [told, heard] = [began, began];
+  let wasRead = 0;
   return ({ read, done, of }) => {
     const at = now();
     const isReading = read !== undefined;
-    if (isReading !== wasReading) began = heard;
-    [heard, wasReading] = [at, isReading];
+    if (isReading ? read < wasRead : wasRead < Infinity) began = heard;
+    [heard, wasRead] = [at, read ?? Infinity];
     if (at - told < Math.max(EVERY_MS, SHARE * (at - began)) || (read ?? of) === 0) return;
     told = at;
     const far = isReading

@@ -9,6 +9,7 @@ import { columnMap } from '../history/formats/fields.ts';
 import { type WrittenFormat, writtenHistory } from '../history/formats/write-history.ts';
 import type { ReadHistory } from '../history/history-parser.ts';
 import { splitKeys, withoutVersions } from '../history/independent.ts';
+import { withAnswers } from '../history/known-names.ts';
 import { readHistory } from '../history/read.ts';
 import { inOneForm } from '../history/same-text.ts';
 import { locate } from '../history/store.ts';
@@ -48,7 +49,11 @@ export async function convertHistory(
   const read = await readHistory(located.history, {
     map: map === undefined ? undefined : columnMap(map),
   });
-  const { history: apart } = splitKeys(read.history, read.headed ? 'no' : 'auto');
+  const answered = read.headed ? undefined : withAnswers(read.history);
+  const { history: apart } = splitKeys(
+    answered?.history ?? read.history,
+    read.headed ? 'no' : 'auto',
+  );
   const split = read.headed ? apart : asJudged(apart, read);
   await writeWhole(out, writtenHistory(split, format));
   const notes = format === 'jsonl' ? read.notes : [...read.notes, ...lostIn(out, split, read)];

@@ -28,6 +28,9 @@ const FIELDS = {
 export type Field = keyof typeof FIELDS;
 const FIELD_NAMES = Object.keys(FIELDS) as Field[];
 
+/** Names of a field that holds what came back. */
+export const RESULT_NAMES: readonly string[] = FIELDS.result;
+
 /** What an operation is done to may be called by its kind. */
 const THING = /^(?:register|variable|lock|mutex|resource|queue|topic|list|set|counter|account)$/;
 /** Names that count where no better one is there: `threadId`, `Operation Type`. */

@@ -36,7 +36,7 @@ export class JsonObjects {
   #at = 0;
   #depth = 0;
   #begin = 0;
-  #line = 1;
+  #line: number;
   #beginLine = 1;
   #brackets: readonly [number, number] | undefined;
   /** Lines of what may have been an event. */
@@ -44,7 +44,9 @@ export class JsonObjects {
   /** Other text stands around them, and objects that are no events. */
   readonly #amongText: boolean;
 
-  constructor(fields: NamedFields, { amongText = false } = {}) {
+  /** `line`: on which the first piece begins. */
+  constructor(fields: NamedFields, { amongText = false, line = 1 } = {}) {
+    this.#line = line;
     this.#fields = fields;
     this.#amongText = amongText;
     if (amongText) this.#brackets = [OPEN, CLOSE];

@@ -56,7 +56,11 @@ export class LogEvents {
     this.#line++;
     const text = unquoted(given);
     if (this.#first === '') this.#first = text.trim();
-    if (readLogLine(text, this.#line, this.#fields.sink)) return this.#pass();
+    const record = logRecord(text, this.#line, this.#fields.sink);
+    if (record !== undefined) {
+      this.#fields.sink.record(record, text, this.#line);
+      return this.#pass();
+    }
     const isObject = OBJECT.test(text);
     // A member of an object that is open may say anything in its text.
     const isMember = this.#objects.isOpen && /^\s*"/.test(text);
@@ -114,27 +118,26 @@ function unquoted(line: string): string {
   return line.replace(/^\s*(?:>\s?)+/, '').replaceAll(/\u001B\[[\d;]*m/g, '');
 }
 
-/** Reads one line of Jepsen's; false: it is none. */
-function readLogLine(line: string, number: number, sink: RecordSink): boolean {
+/** The event in one line of Jepsen's; undefined: it is none. */
+export function logRecord(
+  line: string,
+  number: number,
+  sink: RecordSink,
+): Record<string, unknown> | undefined {
   const [, process, type, f, rest = 'nil'] = LINE.exec(line.trimEnd()) ?? [];
-  if (process === undefined || type === undefined) return false;
+  if (process === undefined || type === undefined) return undefined;
   const reader = new EdnReader(rest);
   const value = nextOf(reader, line, number, sink);
   // What went wrong stands behind the value, at times in its place.
   const instead = type !== 'invoke' && typeof value === 'string' && saysTimedOut(value);
   const error = instead ? value : rest.slice(reader.at).trim().replace(/^:/, '');
-  sink.record(
-    {
-      process: /^\d+$/.test(process) ? Number(process) : process,
-      type,
-      f,
-      value: instead ? null : ednValue(value),
-      ...(error !== '' && { error }),
-    },
-    line,
-    number,
-  );
-  return true;
+  return {
+    process: /^\d+$/.test(process) ? Number(process) : process,
+    type,
+    f,
+    value: instead ? null : ednValue(value),
+    ...(error !== '' && { error }),
+  };
 }
 
 /** The value of a line; nil where it stands on several. */

@@ -25,7 +25,7 @@ export class NamedFields {
   readonly sink: RecordSink;
   readonly runs = new SeveralRuns();
   readonly #map: ColumnMap | undefined;
-  readonly #rows: Rows;
+  readonly rows: Rows;
   /** By the names in a record: there are only a few forms. */
   readonly #columns = new Map<string, Columns>();
   /** Fields of the map that no record had yet. */
@@ -41,7 +41,7 @@ export class NamedFields {
     this.sink = sink;
     this.#map = map;
     this.#unmet = new Set(columnsIn(map ?? {}).map(([field]) => field));
-    this.#rows = new Rows(sink, map);
+    this.rows = new Rows(sink, map);
   }
 
   /** Is it an event, and no other object? An end may leave out what was done. */
@@ -61,7 +61,7 @@ export class NamedFields {
 
   record(record: Json, text: string, line: number): void {
     this.count++;
-    this.#ours ??= this.#map === undefined && isOurs(record);
+    this.#ours ??= this.#map === undefined && hasOurNames(record);
     if (this.#ours) return this.sink.record(record, text, line);
     const names = Object.keys(record);
     const form = names.join('\n');
@@ -73,8 +73,8 @@ export class NamedFields {
     const values = Object.values(record);
     if (this.runs.isBack(columns, values)) this.refuseRuns(text, line);
     const call = callAmong(columns, values, names);
-    if (call === undefined) return this.#rows.take(columns, values, text, line);
-    this.#rows.take(...withCall(columns, values, call), text, line);
+    if (call === undefined) return this.rows.take(columns, values, text, line);
+    this.rows.take(...withCall(columns, values, call), text, line);
   }
 
   refuseRuns(text: string, line: number): never {
@@ -96,7 +96,7 @@ export class NamedFields {
       );
     if (this.#told.size > 0)
       this.sink.note(`fields: ${[...this.#told].join(',')} (by their names; --map says otherwise)`);
-    this.#rows.finish();
+    this.rows.finish();
   }
 
   #columnsOf(record: Json, text: string, line: number): Columns {
@@ -112,7 +112,7 @@ export class NamedFields {
     const told = { ...(txn !== undefined && { value: txn }), ...Object.fromEntries(there) };
     const columns = columnsOf(names, told, { values, isLater: !first || txn !== undefined });
     if (typeof columns === 'string') return this.sink.refuse(columns, text, line);
-    if (first) this.#rows.named(names, columns);
+    if (first) this.rows.named(names, columns);
     if (this.#map === undefined) for (const one of toldMap(columns, names)) this.#told.add(one);
     return columns;
   }
@@ -131,7 +131,7 @@ function callAmong(
 }
 
 /** Are these our names, or is nothing else known about them? */
-function isOurs(record: Json): boolean {
+export function hasOurNames(record: Json): boolean {
   const { process, type, f, time } = record;
   const names = Object.keys(record);
   if (typeOf(type) === undefined || (typeof time === 'string' && !/^\d+$/.test(time))) return false;

@@ -1,4 +1,6 @@
 /** The characters that both notations are made of, as bytes. */
+export const BLANK = 0x20;
+export const POINT = 0x2e;
 export const MINUS = 0x2d;
 export const QUOTE = 0x22;
 export const BACKSLASH = 0x5c;
@@ -29,14 +31,48 @@ export function textEnd(b: Buffer, from: number): number {
   }
 }
 
-/** One after the end of the list that begins there; 0: it does not end. */
-export function valueEnd(bytes: Buffer, from: number): number {
+/** What a label is made of. An e does not count as a letter: numbers have it too. */
+const [MARK, DIGIT, LETTER] = [1, 2, 4];
+const IN_LABEL = Uint8Array.from({ length: 256 }, (_, code) => {
+  const c = String.fromCharCode(code);
+  return /[-_:/.e]/i.test(c) ? MARK : /\d/.test(c) ? DIGIT : /[a-z]/i.test(c) ? LETTER : 0;
+});
+
+/**
+ * One after the label that begins there, as `k12`, `user:7` or a UUID; 0: there is none. With letters and digits both
+ * it is no number, and no word that means something.
+ */
+export function labelEnd(b: Buffer, from: number): number {
+  let [p, met] = [from, MARK];
+  for (; p < b.length && IN_LABEL[b[p] as number] !== 0; p++)
+    met |= IN_LABEL[b[p] as number] as number;
+  return met === (MARK | DIGIT | LETTER) && b[from] !== COLON ? p : 0;
+}
+
+export function isDigit(c: number | undefined): boolean {
+  return c !== undefined && c >= 0x30 && c <= 0x39;
+}
+
+/** One after the point that stands there and its digits; the same place if there are none. */
+export function fractionEnd(b: Buffer, from: number): number {
+  let p = from + 1;
+  while (b[from] === POINT && isDigit(b[p])) p++;
+  return p > from + 1 ? p : from;
+}
+
+/** One after the end of the list, or of what has other brackets, that begins there; 0: it does not end. */
+export function valueEnd(
+  bytes: Buffer,
+  from: number,
+  open = OPEN_LIST,
+  close = CLOSE_LIST,
+): number {
   const { length } = bytes;
   let depth = 0;
   for (let p = from; p < length; p++) {
     const c = bytes[p];
-    if (c === OPEN_LIST) depth++;
-    else if (c === CLOSE_LIST) {
+    if (c === open) depth++;
+    else if (c === close) {
       if (--depth === 0) return p + 1;
     } else if (c === QUOTE)
       for (p++; p < length && bytes[p] !== QUOTE; p++) if (bytes[p] === BACKSLASH) p++;

@@ -31,15 +31,14 @@ export class EventPicker {
 
   /** Is it one of them? Asked once about each event, in order. */
   wants({ process, type }: Scanned, event: number): boolean {
-    const slot = this.#open.slot(process);
     if (type === INVOKE) {
       if (!this.#wanted.has(event)) return false;
-      this.#open.open(slot, event);
+      this.#open.open(process, event);
       this.#unmet--;
       return true;
     }
-    if (this.#open.at(slot) < 0) return false;
-    this.#open.close(slot);
+    if (this.#open.of(process) < 0) return false;
+    this.#open.close(process);
     this.#missing--;
     return true;
   }

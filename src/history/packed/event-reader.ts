@@ -10,7 +10,7 @@ import { valueEnd } from './characters.ts';
 import type { EventPicker } from './event-picker.ts';
 import { learnShape } from './learn-shape.ts';
 import { MicroReader } from './micro-reader.ts';
-import { FAIL } from './operations.ts';
+import { FAIL, INFO } from './operations.ts';
 import type { Packer } from './packer.ts';
 import { INVOKE, type Scanned, noEvent, scannedOf, stampsOf } from './scanned.ts';
 import { SLACK, Shapes } from './shapes.ts';
@@ -59,7 +59,11 @@ export abstract class EventReader {
     this.#picker = picker;
     const micros = columns && new MicroReader(this.isEdn, columns);
     this.txns = columns && micros && new TxnIntake(columns, micros);
-    this.#shapes = new Shapes(packer, micros ? (b, from) => micros.read(b, from) : valueEnd);
+    this.#shapes = new Shapes(
+      packer,
+      micros ? (b, from) => micros.read(b, from) : valueEnd,
+      !this.#isTable,
+    );
   }
 
   /** Number of the event that was taken last. */
@@ -79,8 +83,8 @@ export abstract class EventReader {
     const taken = this.events(last);
     if (taken < 0) return -1;
     if (last && this.#lifted > 0) this.packer.notes.push(liftedNote(this.#lifted));
-    if (last && this.#timeOuts > 0 && this.packer.header === undefined)
-      this.packer.notes.push(timedOutNote(this.#timeOuts, 'failed'));
+    if (last && this.#timeOuts > 0)
+      this.packer.notes.push(timedOutNote(this.#timeOuts, this.packer.timedOut));
     return taken;
   }
 
@@ -147,7 +151,10 @@ export abstract class EventReader {
   protected take(event: Scanned, from: number): boolean {
     if (!this.#stamp(event.index, event.time)) return false;
     const { txns, packer } = this;
-    if (event.timedOut && event.type === FAIL && packer.words[event.f] !== 'read') this.#timeOuts++;
+    if (event.timedOut && event.type === FAIL && packer.header === undefined) {
+      if (packer.words[event.f] !== 'read') this.#timeOuts++;
+      if (packer.timedOut === 'unknown') event.type = INFO;
+    }
     if (this.#picker !== undefined) return this.#pick(this.#picker, event, from);
     if (txns === undefined) return packer.add(event, this.#lastIndex);
     const named = event.f >= 0 || event.type === INVOKE;
@@ -165,6 +172,7 @@ export abstract class EventReader {
     if (!picker.wants(event, this.#lastIndex)) return true;
     const record = this.recordAt(from, event);
     if (record === undefined) return false;
+    if (event.type === INFO) record['type'] = 'info';
     picker.take(record, this.#lastIndex, this.#time, this.packer.line);
     return true;
   }

@@ -2,6 +2,7 @@
 import { ednRecord, isTorn } from '../formats/edn-events.ts';
 import { formAt } from '../formats/edn.ts';
 import { jsonRecord, parseRecord } from '../formats/json-events.ts';
+import { hasOurNames } from '../formats/named-fields.ts';
 import {
   BACKSLASH,
   CLOSE_LIST,
@@ -61,6 +62,11 @@ export class FormReader extends EventReader {
       this.torn(packer.line);
       return bytes.length;
     }
+  }
+
+  /** The first one tells whether fields have other names, as `:k`. */
+  protected override record(record: Record<string, unknown>, from: number, to: number): boolean {
+    return (this.lastIndex >= 0 || hasOurNames(record)) && super.record(record, from, to);
   }
 
   /** Past blanks, comments, and the brackets around all events. */

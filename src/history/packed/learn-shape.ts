@@ -14,6 +14,9 @@ import {
   OPEN_LIST,
   QUOTE,
   SEMICOLON,
+  fractionEnd,
+  isDigit,
+  labelEnd,
   textEnd,
   valueEnd,
 } from './characters.ts';
@@ -24,6 +27,7 @@ import {
   type Field,
   HELD,
   type HoleKind,
+  LABEL,
   MICROS,
   NEGATIVE,
   NUMBER,
@@ -49,7 +53,7 @@ export interface Reading {
   scanned(record: Json, numbering: Numbering): Scanned | undefined;
   /** Micro-operations are read by themselves: they are one hole. */
   readonly txns: boolean;
-  /** Cells: texts are no holes, and a number may be a word. */
+  /** Cells: of texts only labels are holes, and a number may be a word. */
   readonly isTable: boolean;
 }
 
@@ -66,7 +70,9 @@ export function learnShape(text: Buffer, event: Scanned, reading: Reading): Shap
   const words = [first['type'], first['f'], first['process']];
   const holes = found.filter((hole) => hole.kind !== TEXT || !words.includes(markOf(hole, 0)));
   const fields = holes.length < found.length ? undefined : [first, second];
-  const again = fields ?? [0, 1].map((round) => reading.parse(replaced(text, holes, round)));
+  const again: (Json | undefined)[] =
+    fields ?? [0, 1].map((round) => reading.parse(replaced(text, holes, round)));
+  if (again.includes(undefined)) return undefined;
   return shapeOf(text, holes, again as [Json, Json], event, reading);
 }
 
@@ -75,6 +81,7 @@ function mayChange(text: Buffer, hole: Hole, { parse }: Reading): boolean {
   const { error, ...event } = parse(replaced(text, [hole], 0)) ?? {};
   const mark = String(markOf(hole, 0));
   if (event['type'] === undefined || String(error).includes(mark)) return false;
+  if (hole.kind === LABEL) return event['f'] !== mark;
   return hole.to - hole.from > 3 || JSON.stringify(event).includes(mark);
 }
 
@@ -99,7 +106,8 @@ function shapeOf(
     }
   const [one, two] = records.map((record) => scanned(record, numbering));
   if (one === undefined || two === undefined) return undefined;
-  const fixed = { ...event };
+  // Whether the text in a hole tells of a time-out is seen in each event.
+  const fixed = { ...event, timedOut: one.timedOut };
   const held = new Set<Field>();
   const steps: ShapePart[] = [];
   let at = 0;
@@ -116,7 +124,7 @@ function shapeOf(
     if (held.has(field)) fixed[field] = HELD;
     else if (!Object.is(one[field], two[field])) return undefined;
   }
-  if (one.timedOut !== two.timedOut) return undefined;
+  if (one.timedOut !== two.timedOut || one.type !== event.type) return undefined;
   // Without a hole these are the same in every event, and are left to the full parser.
   if (!held.has('index') && event.index >= 0) return undefined;
   if (!held.has('time') && !Number.isNaN(event.time)) return undefined;
@@ -132,15 +140,17 @@ function fieldOf(
   [first, second]: readonly number[],
   [{ error }]: readonly [Json, Json],
 ): Field {
+  if (hole.kind === LABEL && one.process === markOf(hole, 0)) return 'process';
   const found = FILLED.find((field) => one[field] === first && two[field] === second);
   if (found !== undefined) return found;
-  const inError = typeof error === 'string' && error.includes(String(markOf(hole, 0)));
+  const inError = JSON.stringify(error ?? '').includes(String(markOf(hole, 0)));
   return hole.kind === TEXT && inError ? 'error' : 'nowhere';
 }
 
 /** What stands in a hole, the first time and the second. */
 function markOf({ kind, from }: Hole, round: number): number | string {
   const number = 1_000_000_007 + 500_000_000 * round + from;
+  if (kind === LABEL) return `x${number}`;
   if (kind === TEXT) return `some text ${number}`;
   return kind === NEGATIVE ? -number : number;
 }
@@ -149,7 +159,8 @@ function replaced(text: Buffer, holes: readonly Hole[], round: number): string {
   let other = '';
   let at = 0;
   for (const hole of holes) {
-    other += text.toString('utf8', at, hole.from) + JSON.stringify(markOf(hole, round));
+    const mark = markOf(hole, round);
+    other += text.toString('utf8', at, hole.from) + (hole.kind === TEXT ? `"${mark}"` : mark);
     at = hole.to;
   }
   return other + text.toString('utf8', at);
@@ -174,8 +185,12 @@ function holesOf(b: Buffer, { txns, isTable }: Reading): Hole[] | undefined {
       end = valueEnd(b, p);
       if (end === 0) return undefined;
       holes.push({ kind: MICROS, from: p, to: end });
+    } else if (isTable && isLabel(b, p)) {
+      end = labelEnd(b, p);
+      holes.push({ kind: LABEL, from: p, to: end });
     } else if (!inWord && (isDigit(c) || (c === MINUS && isDigit(b[end])))) {
       while (isDigit(b[end])) end++;
+      if (!isTable) end = fractionEnd(b, end);
       if (!parts(b[end])) return undefined;
       holes.push({ kind: c === MINUS ? NEGATIVE : NUMBER, from: p, to: end });
     }
@@ -191,6 +206,12 @@ function isListOfLists(b: Buffer, from: number): boolean {
   return b[p] === OPEN_LIST || b[p] === CLOSE_LIST;
 }
 
-function isDigit(c: number | undefined): boolean {
-  return c !== undefined && c >= 0x30 && c <= 0x39;
+/** What stands around a cell, or a text of JSON. */
+const AROUND_CELL = Buffer.from('",;|\t\r\n');
+
+/** Does a label begin there that is a whole cell or text, and no name of a field? */
+function isLabel(b: Buffer, from: number): boolean {
+  if (!AROUND_CELL.includes(b[from - 1] ?? NEWLINE)) return false;
+  const to = labelEnd(b, from);
+  return to > 0 && AROUND_CELL.includes(b[to] ?? 0) && !/^"\s*:/.test(b.toString('latin1', to));
 }

@@ -1,46 +1,41 @@
 /** The open operation of each process: processes have numbers, in some histories names. */
-
 import { wider } from './wider.ts';
 
-/** Processes numbered beyond this are left to the ordinary reader. */
-const NUMBER_MAX = 1 << 22;
+type Process = number | string;
+
+/** Processes numbered below this are found in an array. */
+const DIRECT = 1 << 20;
 
 export class OpenOperations {
-  /** Per slot, its open operation + 1. */
-  #of = new Int32Array(64);
-  readonly #names = new Map<string, number>();
-
-  /** Where a process stands; -1: its number is too large. */
-  slot(process: number | string): number {
-    if (typeof process === 'number')
-      return process >= 0 && process < NUMBER_MAX ? this.#wide(2 * process) : -1;
-    let name = this.#names.get(process);
-    if (name === undefined) this.#names.set(process, (name = this.#names.size));
-    return this.#wide(2 * name + 1);
-  }
+  /** Per process, its open operation + 1. */
+  #direct = new Int32Array(64);
+  readonly #others = new Map<Process, number>();
 
   /** Its open operation; -1: none. */
-  at(slot: number): number {
-    return (this.#of[slot] as number) - 1;
+  of(process: Process): number {
+    if (!isDirect(process)) return this.#others.get(process) ?? -1;
+    return process < this.#direct.length ? (this.#direct[process] as number) - 1 : -1;
   }
 
-  open(slot: number, operation: number): void {
-    this.#of[slot] = operation + 1;
+  open(process: Process, operation: number): void {
+    if (!isDirect(process)) return void this.#others.set(process, operation);
+    if (process >= this.#direct.length) this.#direct = wider(this.#direct, process);
+    this.#direct[process] = operation + 1;
   }
 
-  close(slot: number): void {
-    this.#of[slot] = 0;
+  close(process: Process): void {
+    if (isDirect(process)) this.#direct[process] = 0;
+    else this.#others.delete(process);
   }
 
-  /** Slots with an operation open, in the order of these. */
-  taken(): number[] {
-    const slots: number[] = [];
-    for (let slot = 0; slot < this.#of.length; slot++) if (this.#of[slot] !== 0) slots.push(slot);
-    return slots.sort((a, b) => this.at(a) - this.at(b));
+  /** Processes with an operation open, in the order of these. */
+  busy(): Process[] {
+    const busy = [...this.#others.keys()];
+    for (let p = 0; p < this.#direct.length; p++) if (this.#direct[p] !== 0) busy.push(p);
+    return busy.sort((a, b) => this.of(a) - this.of(b));
   }
+}
 
-  #wide(slot: number): number {
-    if (slot >= this.#of.length) this.#of = wider(this.#of, slot);
-    return slot;
-  }
+function isDirect(process: Process): process is number {
+  return typeof process === 'number' && process < DIRECT;
 }

@@ -72,8 +72,8 @@ describe('from a file', () => {
     await writeFile(path, written(table));
     const parts: PackedHistory[] = [];
     const take = async (part: PackedHistory): Promise<boolean> => parts.push(part) > 0;
-    const names = ['read', 'write', 'cas'];
-    const rest = await readPacked(path, { rows: 5000, parts: { names, take, room: 20_000 } });
+    const knows = (): boolean => true;
+    const rest = await readPacked(path, { rows: 5000, parts: { knows, take, room: 20_000 } });
     return rest === undefined ? [] : [...parts, rest];
   }
 

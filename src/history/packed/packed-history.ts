@@ -9,6 +9,11 @@ import type { Values } from './values.ts';
 
 export interface PackedHistory {
   readonly header: HistoryHeader;
+  /** It begins with a header of ours. Of the others, numbers that stand as text are kept as numbers. */
+  readonly headed: boolean;
+  /** Of these: every value stood there as text; events with a number as text. */
+  readonly textsOnly: boolean;
+  readonly numbersAsText: number;
   /** Written by another tool. */
   readonly foreign: boolean;
   /** Its operations can be read again only all together. */
@@ -34,6 +39,8 @@ export interface PackedHistory {
   /** Reads that ended well, and those of them that saw nil. */
   readonly reads: number;
   readonly nils: number;
+  /** What reads found may stand in another field than their value. */
+  readonly answersElsewhere: boolean;
   readonly nemesis: readonly NemesisEvent[];
   readonly final: readonly FinalSample[];
 }

@@ -5,8 +5,12 @@
 import type { Value } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { FinalSample, HistoryHeader, NemesisEvent } from '../event.ts';
+import { isOutcome } from '../formats/row-record.ts';
+import { nameOf } from '../formats/words.ts';
 import { type Independent, asKey } from '../independent.ts';
+import { meaningOf } from '../known-names.ts';
 import { mixesText } from '../same-text.ts';
+import type { TimedOut } from '../timed-out.ts';
 import { contradicts, isWriting } from '../written.ts';
 import type { KeyGroups } from './key-groups.ts';
 import { Keys } from './keys.ts';
@@ -33,6 +37,7 @@ import {
 import type { PackedHistory } from './packed-history.ts';
 import { INVOKE, type Scanned } from './scanned.ts';
 import type { Txns } from './txns.ts';
+import { ValueForms } from './value-forms.ts';
 import { NIL, NONE, Values } from './values.ts';
 import { wider } from './wider.ts';
 
@@ -50,6 +55,8 @@ export interface PackerOptions {
   readonly foreign: boolean;
   /** Are keys in the values (`[key value]`)? Default: no where a header of ours stands, else auto. */
   readonly independent?: Independent | undefined;
+  /** What a failure by time-out says, where no header of ours stands. Default: failed. */
+  readonly timedOut?: TimedOut | undefined;
 }
 
 export class Packer {
@@ -58,6 +65,7 @@ export class Packer {
   readonly nemesis: NemesisEvent[] = [];
   readonly final: FinalSample[] = [];
   readonly foreign: boolean;
+  readonly timedOut: TimedOut;
   /** Reads have answers here: one without says that there was nothing. */
   answered: boolean;
   /** Its operations can be read again only all together. */
@@ -68,24 +76,28 @@ export class Packer {
   /** Line at which the scanner is. */
   line = 0;
   readonly longTimes = new LongTimes();
+  readonly #forms = new ValueForms(this.values);
   readonly #keys = new Keys();
   readonly #open = new OpenOperations();
   #operations = new Operations();
-  /** Per word: is what such operations say written; is it a read. */
+  /** Per word: what models call it; is what such operations say written; is it a read. */
+  readonly #meant: string[] = [];
   readonly #writes: boolean[] = [];
   readonly #isRead: boolean[] = [];
   /** It is too large for the ordinary reader. */
   #isPutAway = false;
   #reads = 0;
   #nils = 0;
+  #answersElsewhere = false;
   readonly #independent: Independent | undefined;
   /** Undefined: the first invocation tells. */
   #split: boolean | undefined;
   /** `COUNTS` for each key, shifted by one: those without a key come first. */
   #counts = new Int32Array(64 * COUNTS);
 
-  constructor({ foreign, independent }: PackerOptions) {
+  constructor({ foreign, independent, timedOut = 'failed' }: PackerOptions) {
     this.foreign = foreign;
+    this.timedOut = timedOut;
     this.answered = !foreign;
     this.#independent = independent;
     this.#split = independent === 'yes' || (independent === 'no' ? false : undefined);
@@ -102,15 +114,20 @@ export class Packer {
   }
 
   /** Number of a name of operations; −1: there are too many. */
-  word(f: string): number {
+  word(told: string): number {
+    const f = this.header === undefined ? nameOf(told) : told;
     const known = this.words.indexOf(f);
     if (known >= 0 || this.words.length === WORDS_MAX) return known;
+    const meant = meaningOf(f);
+    this.#meant.push(meant);
+    this.#writes.push(meant === 'txn' || isWriting(meant));
+    this.#isRead.push(meant === 'read');
     return this.words.push(f) - 1;
   }
 
-  /** May texts stand for numbers, without a header that says what is what? Then the ordinary reader looks at them. */
+  /** May a key or a text stand there in two forms? Then the ordinary reader looks at them. */
   get mayMixText(): boolean {
-    return this.header === undefined && (this.values.saysNumbers || mixesText(this.#keys.names));
+    return this.header === undefined && (this.#forms.decomposed || mixesText(this.#keys.names));
   }
 
   /** Nothing but reads: of accounts, perhaps, and then the ordinary reader knows what they are judged by. */
@@ -120,14 +137,13 @@ export class Packer {
 
   /** Takes an event with its number; false: it is none that can be packed. */
   add(event: Scanned, index: number): boolean {
-    const slot = this.#open.slot(event.process);
     if (index > INDEX_MAX && this.#isPutAway) throw tooLong();
-    if (slot < 0 || index > INDEX_MAX) return false;
-    const open = this.#open.at(slot);
+    if (index > INDEX_MAX) return false;
+    const open = this.#open.of(event.process);
     if (event.type === INVOKE) {
       if (open >= 0 || event.f < 0) return false;
       if (this.#split !== false && !this.#splitInvocation(event)) return false;
-      this.#open.open(slot, this.#invoke(event, index));
+      this.#open.open(event.process, this.#invoke(event, index));
       return true;
     }
     if (open < 0) return false;
@@ -144,11 +160,11 @@ export class Packer {
       }
     } else if (event.key >= 0 && event.key !== key) return false;
     // That may be a key with its value: all events together tell.
-    else if (key < 0 && event.second !== NONE && this.words[word] === 'read' && this.#mayHoldKeys)
+    else if (key < 0 && event.second !== NONE && this.#isRead[word] === true && this.#mayHoldKeys)
       return false;
-    if (event.third !== NONE) this.#join(event);
+    this.#settle(event);
     if (event.type === OK && !this.#saysTheSame(ops, at, word, event)) return false;
-    this.#open.close(slot);
+    this.#open.close(event.process);
     ops[at + KIND] = 4 * word + event.type;
     if (event.type === INFO) return true;
     ops[at + RET] = this.#rank(key);
@@ -169,12 +185,12 @@ export class Packer {
   /** Keeps only the operations that are still open. */
   putAway(groups: KeyGroups): void {
     const open = new Operations();
-    const slots = this.#open.taken();
+    const busy = this.#open.busy();
     let next = 0;
     for (const [ops] of this.#operations.pieces(true))
       for (let at = 0; at < ops.length; at += STRIDE)
         if (((ops[at + KIND] as number) & 3) !== OPEN) groups.put(ops, at);
-        else this.#open.open(slots[next++] as number, open.copy(ops, at));
+        else this.#open.open(busy[next++] as number | string, open.copy(ops, at));
     this.#operations = open;
     this.#isPutAway = true;
   }
@@ -184,7 +200,10 @@ export class Packer {
     const keys = this.#keys.names;
     return {
       header: this.header ?? { hermes: 1 },
+      headed: this.header !== undefined,
       foreign: this.foreign,
+      textsOnly: this.#forms.textsOnly,
+      numbersAsText: this.#forms.numbersAsText,
       reordered: this.reordered,
       nilRead: this.answered ? 'unset' : 'any',
       split: this.#split === true && keys.length > 0,
@@ -200,6 +219,9 @@ export class Packer {
       values: this.values,
       reads: this.#reads,
       nils: this.#nils,
+      answersElsewhere:
+        this.header === undefined &&
+        (this.#answersElsewhere || (this.#nils > 0 && this.#nils === this.#reads)),
       nemesis: this.nemesis,
       final: this.final,
       ...(txns !== undefined && { txns }),
@@ -230,13 +252,13 @@ export class Packer {
     const value = ops[at + VALUE] as number;
     const second = ops[at + SECOND] as number;
     if (event.value === value && event.second === second) return true;
-    const f = this.words[word] as string;
-    if (event.value === NONE || !(this.#writes[word] ??= f === 'txn' || isWriting(f))) return true;
+    if (event.value === NONE || this.#writes[word] !== true) return true;
+    const f = this.#meant[word] as string;
     return !contradicts(f, this.#whole(value, second), this.#whole(event.value, event.second));
   }
 
   #invoke(event: Scanned, index: number): number {
-    if (event.third !== NONE) this.#join(event);
+    this.#settle(event);
     const i = this.#operations.add();
     const ops = this.#operations.pieceOf(i);
     const at = placeOf(i);
@@ -255,18 +277,25 @@ export class Packer {
 
   /** What a success says beside what was asked for. */
   #answer(word: number, event: Scanned): number {
-    if (!(this.#isRead[word] ??= this.words[word] === 'read')) return event.result;
+    if (this.#isRead[word] !== true) return event.result;
     this.#reads++;
     if (event.second !== NONE) return this.values.id(this.#whole(event.value, event.second));
     if (event.value !== NONE && event.value !== NIL) return event.value;
+    const found = this.values.of(event.result === NONE ? NIL : event.result);
+    this.#answersElsewhere ||=
+      found !== null && this.words[word] !== 'read' && !isOutcome(found, null);
     this.#nils++;
     return NIL;
   }
 
-  /** `[a [b c]]` where it is no key with a pair: a pair whose second is one value. */
-  #join(event: Scanned): void {
-    event.second = this.values.id(this.#whole(event.second, event.third));
-    event.third = NONE;
+  /** Gives the values of an event, without its key, the form in which they are kept. */
+  #settle(event: Scanned): void {
+    if (event.third !== NONE) {
+      // `[a [b c]]` where it is no key with a pair: a pair whose second is one value.
+      event.second = this.values.id(this.#whole(event.second, event.third));
+      event.third = NONE;
+    }
+    if (this.header === undefined) this.#forms.take(event);
   }
 
   #whole(first: number, second: number): Value {

@@ -1,22 +1,26 @@
 /**
  * Reads a history file into columns, fast, where it is of a usual form: JSON lines as the recorder writes
- * them, Jepsen's EDN, one JSON array, tables, each also gzipped. Anything else is left to the ordinary reader.
+ * them, Jepsen's EDN, its logs, JSON, tables, each also gzipped. Anything else is left to the ordinary reader.
  */
 import { basename } from 'node:path';
 import type { Value } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { HistoryEvent } from '../event.ts';
 import type { Take } from '../feeding.ts';
+import { CsvEvents } from '../formats/csv-events.ts';
 import type { ColumnMap } from '../formats/fields.ts';
 import { formatIn, isOurs } from '../formats/sniff.ts';
 import type { Independent } from '../independent.ts';
 import { mixesText } from '../same-text.ts';
 import { eachText } from '../text-blocks.ts';
+import type { TimedOut } from '../timed-out.ts';
 import { EventPicker } from './event-picker.ts';
 import type { EventReader } from './event-reader.ts';
 import { FormReader } from './form-reader.ts';
+import { JsonRowReader } from './json-row-reader.ts';
 import { JsonlReader } from './jsonl-reader.ts';
 import { KeyGroups } from './key-groups.ts';
+import { LogReader } from './log-reader.ts';
 import type { PackedHistory } from './packed-history.ts';
 import { LateRow } from './operation-rows.ts';
 import { Packer } from './packer.ts';
@@ -29,6 +33,8 @@ export interface PackedOptions {
   readonly independent?: Independent | undefined;
   /** A table: which column is what. Default: by its first row. */
   readonly map?: ColumnMap | undefined;
+  /** What a failure by time-out says. Default: that it failed. */
+  readonly timedOut?: TimedOut | undefined;
   /** The model asked for; default: the header's, else by the operations. */
   readonly model?: string | undefined;
   /** A history that is too large to be judged at once is handed out in parts. */
@@ -37,11 +43,13 @@ export interface PackedOptions {
   readonly rows?: number;
   /** Told how many bytes of the file were read, and how many it has. */
   readonly onRead?: ((read: number, of: number) => void) | undefined;
+  /** Told the line that is not of a usual form. */
+  readonly onOdd?: ((line: number) => void) | undefined;
 }
 
 export interface Parts {
-  /** Names of the operations that can be judged so: a history with others stays whole. */
-  readonly names: readonly string[];
+  /** Can operations of that name be judged so? */
+  readonly knows: (f: string) => boolean;
   /**
    * Takes some of the keys, with all their operations; the last part is the answer of `readPacked`. False: it is none
    * that can be judged so.
@@ -105,7 +113,7 @@ async function inParts(
 export async function readEvents(
   path: string,
   events: ReadonlySet<number>,
-  options: Pick<PackedOptions, 'map' | 'rows'> = {},
+  options: Pick<PackedOptions, 'map' | 'rows' | 'timedOut'> = {},
 ): Promise<readonly HistoryEvent[]> {
   const picker = new EventPicker(events, basename(path));
   const { take } = new Reading(options, { path, picker });
@@ -132,7 +140,7 @@ function kindOf(begin: string, model: string | undefined): TxnKind | undefined {
   return name === 'w' ? 'rw-register' : 'list-append';
 }
 
-const READERS = { jsonl: JsonlReader, edn: FormReader, json: FormReader } as const;
+const READERS = { jsonl: JsonlReader, edn: FormReader, json: FormReader, log: LogReader } as const;
 
 interface Part {
   /** The file may tell its format by its name. */
@@ -167,11 +175,11 @@ export class Reading {
     const { parts } = this.#options;
     const packer = this.#reader?.packer;
     if (parts === undefined || packer === undefined) return;
-    const { room = ROOM, names } = parts;
+    const { room = ROOM, knows } = parts;
     const load = packer.size + KEY_WEIGHT * packer.keys.length;
     if (this.groups === undefined ? load < room : packer.size < 2 * this.#open + KEPT * room)
       return;
-    this.#refused = !packer.words.every((word) => names.includes(word));
+    this.#refused = !packer.words.every(knows);
     if (this.#refused) return;
     this.groups ??= new KeyGroups(((load / room) * PARTS) / share);
     packer.putAway(this.groups);
@@ -182,7 +190,9 @@ export class Reading {
   readonly take: Take = (bytes, last) => {
     if (this.#refused) return -1;
     this.#reader ??= this.#begin(bytes);
-    return this.#reader?.scan(bytes, last) ?? -1;
+    const taken = this.#reader?.scan(bytes, last) ?? -1;
+    if (taken < 0) this.#options.onOdd?.(this.#reader?.packer.line ?? 1);
+    return taken;
   };
 
   /** Everything was taken. Undefined: its columns would be of another model. */
@@ -202,21 +212,28 @@ export class Reading {
 
   #begin(first: Buffer): EventReader | undefined {
     const begin = first.toString('latin1', 0, SNIFFED);
-    const { model, independent, map, rows: room = ROWS } = this.#options;
+    const { model, independent, map, timedOut, rows: room = ROWS } = this.#options;
     const { path = '', picker } = this.#part;
     const format = formatIn(path, begin.slice(0, 4096), map);
-    const isTable = format === 'csv';
-    if (!isTable && (!(format in READERS) || map !== undefined)) return undefined;
-    if (format === 'json' && !isOurs(begin)) return undefined;
     const kind = picker === undefined ? kindOf(begin, model) : undefined;
     const foreign = format !== 'jsonl';
-    const packer = new Packer({ foreign, independent });
+    const packer = new Packer({ foreign, independent, timedOut });
+    const isNamed = format === 'json' && (map !== undefined || !isOurs(begin));
     // Transactions are rare in tables.
-    if (isTable)
-      return kind === undefined ? new TableReader(packer, picker, { map, room }) : undefined;
+    if (format === 'csv' || isNamed) {
+      if (kind !== undefined) return undefined;
+      if (isNamed) return new JsonRowReader(packer, picker, { map, room });
+      return new TableReader(packer, picker, { table: (sink) => new CsvEvents(sink, map), room });
+    }
+    if (!(format in READERS) || map !== undefined) return undefined;
     const Reader = READERS[format as keyof typeof READERS];
     const columns = kind && new TxnBuilder(kind);
-    return new Reader({ notation: format === 'edn' ? 'edn' : 'json', packer, columns, picker });
+    return new Reader({
+      notation: format.startsWith('json') ? 'json' : 'edn',
+      packer,
+      columns,
+      picker,
+    });
   }
 }
 

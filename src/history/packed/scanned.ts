@@ -117,7 +117,7 @@ export function scannedOf(
   [e.index, e.time] = stamps;
   const ends = numbering.longTimes.read(record['ends']);
   if (typeof ends === 'number') e.ends = ends;
-  e.timedOut = typeof error === 'string' && saysTimedOut(error);
+  e.timedOut = saysTimedOut(error);
   if (typeof process !== 'string' && !(Number.isSafeInteger(process) && (process as number) >= 0))
     return undefined;
   e.process = process as number | string;

@@ -6,16 +6,17 @@
  *
  * All shapes are one tree of steps: behind each stands the next one, and `other` says which one to try in its place.
  */
+import { exactNumber } from '../exact-numbers.ts';
 import { saysTimedOut } from '../timed-out.ts';
-import { MINUS, OPEN_LIST, QUOTE, textEnd } from './characters.ts';
+import { MINUS, OPEN_LIST, POINT, QUOTE, fractionEnd, labelEnd, textEnd } from './characters.ts';
 import { LOW, type LongTimes } from './long-times.ts';
 import { NO_END, type Scanned } from './scanned.ts';
 import { PLAIN_MAX, type Values } from './values.ts';
 import { wider } from './wider.ts';
 
-/** Kinds of holes: a natural number, a negative one, text between quotes, the micro-operations of a transaction. */
-export const [NUMBER, NEGATIVE, TEXT, MICROS] = [0, 1, 2, 3] as const;
-export type HoleKind = typeof NUMBER | typeof NEGATIVE | typeof TEXT | typeof MICROS;
+/** Kinds of holes: a natural number, a negative one, text between quotes, the micro-operations of a transaction, a label. */
+export const [NUMBER, NEGATIVE, TEXT, MICROS, LABEL] = [0, 1, 2, 3, 4] as const;
+export type HoleKind = typeof NUMBER | typeof NEGATIVE | typeof TEXT | typeof MICROS | typeof LABEL;
 
 /** Fields of an event that come from holes. */
 export const FILLED = [
@@ -64,6 +65,7 @@ interface Numbers {
 export class Shapes {
   readonly #numbers: Numbers;
   readonly #micros: (bytes: Buffer, from: number) => number;
+  readonly #fractions: boolean;
   readonly #shapes: Shape[] = [];
   #code = new Int32Array(1 << 12);
   #other = new Int32Array(1 << 12);
@@ -74,8 +76,16 @@ export class Shapes {
   /** Ends of lines in the event at hand. */
   lines = 0;
 
-  /** `micros`: reads the micro-operations that begin there; one after their end, 0 if they are none. */
-  constructor(numbers: Numbers, micros: (bytes: Buffer, from: number) => number) {
+  /**
+   * `micros`: reads the micro-operations that begin there; one after their end, 0 if they are none. `fractions`: a
+   * point in a number is a decimal one, and a time is the number that stands there.
+   */
+  constructor(
+    numbers: Numbers,
+    micros: (bytes: Buffer, from: number) => number,
+    fractions: boolean,
+  ) {
+    this.#fractions = fractions;
     this.#numbers = numbers;
     this.#micros = micros;
   }
@@ -182,10 +192,22 @@ export class Shapes {
     }
     const digits = p - from;
     if (digits === 0 || (digits > 1 && b[from] === ZERO)) return 0;
+    if (c === POINT - ZERO) return this.#fraction(b, from, fractionEnd(b, p), field, e);
     if (field === TIME || field === ENDS) return this.#time(b, from, p, field, x, e) ? p : 0;
-    if (digits > DIGITS_MAX) return 0;
-    this.#put(field, x, e);
+    if (x <= Number.MAX_SAFE_INTEGER) this.#put(field, x, e);
+    else if (field === PROCESS || field === INDEX) return 0;
+    else this.#text(field, b, from, p, e);
     return p;
+  }
+
+  /** The same of a number with a fraction, where it is a time or says nothing. */
+  #fraction(b: Buffer, from: number, to: number, field: number, e: Scanned): number {
+    if (!this.#fractions) return 0;
+    if (field === NOWHERE) return to;
+    const time = field === TIME ? exactNumber(b.toString('latin1', from, to)) : undefined;
+    if (typeof time !== 'number') return 0;
+    e.time = time;
+    return to;
   }
 
   /** A time with these digits, `x` as a number; false: the full parser has to look at it. */
@@ -241,12 +263,20 @@ export class Shapes {
     const field = hole & 15;
     if (kind === NEGATIVE) {
       const end = b[from] === MINUS ? this.#number(b, from + 1, NOWHERE, e) : 0;
-      if (end > 0) this.#put(field, -Number(b.toString('latin1', from + 1, end)), e);
+      if (end === 0 || end - from > DIGITS_MAX + 1) return 0;
+      const x = Number(b.toString('latin1', from, end));
+      if (!Number.isInteger(x)) return 0;
+      this.#put(field, x, e);
+      return end;
+    }
+    if (kind === LABEL) {
+      const end = labelEnd(b, from);
+      if (end > 0) this.#text(field, b, from, end, e);
       return end;
     }
     if (kind === TEXT) {
       const end = b[from] === QUOTE ? textEnd(b, from) : 0;
-      if (end > 0 && field !== NOWHERE) this.#text(field, b.toString('utf8', from + 1, end - 1), e);
+      if (end > 0) this.#text(field, b, from + 1, end - 1, e);
       return end;
     }
     if (b[from] !== OPEN_LIST) return 0;
@@ -254,8 +284,11 @@ export class Shapes {
     return this.#micros(b, from);
   }
 
-  #text(field: number, text: string, e: Scanned): void {
-    if (field === KEY) e.key = this.#numbers.key(text);
+  #text(field: number, b: Buffer, from: number, to: number, e: Scanned): void {
+    if (field === NOWHERE) return;
+    const text = b.toString('utf8', from, to);
+    if (field === PROCESS) e.process = text;
+    else if (field === KEY) e.key = this.#numbers.key(text);
     else if (field === ERROR) e.timedOut ||= saysTimedOut(text);
     else this.#value(field, this.#numbers.values.id(text), e);
   }

@@ -2,26 +2,36 @@
  * Reads tables. What a row means the reader of tables says when a row of that shape is met first. Left to the ordinary
  * reader: events whose times go back, and texts over several lines.
  */
-import { CsvEvents } from '../formats/csv-events.ts';
-import type { ColumnMap } from '../formats/fields.ts';
 import type { Operation, Row } from '../formats/in-time.ts';
 import type { Moment } from '../formats/moments.ts';
 import type { RecordSink } from '../formats/record-sink.ts';
+import { ASKING } from '../formats/row-record.ts';
+import type { Rows } from '../formats/rows.ts';
 import type { EventPicker } from './event-picker.ts';
 import { LineReader } from './line-reader.ts';
 import { OperationRows } from './operation-rows.ts';
 import type { Packer } from './packer.ts';
+import { asks, refusingSink } from './refusing-sink.ts';
 import { type Scanned, recordOf } from './scanned.ts';
 
 type Json = Record<string, unknown>;
 
-/** Thrown in the place of what the ordinary reader has to say. */
-class Refused extends Error {}
+/** The ordinary reader of rows. */
+export interface Table {
+  readonly rows: Rows;
+  /** The last row goes on. */
+  readonly isOpen: boolean;
+  line(text: string, number?: number): void;
+  finish(): void;
+}
+
+/** Of more events than these, evidence does without the nodes and errors that only the ordinary reader keeps. */
+const READ_AGAIN_MAX = 200_000;
 
 export class TableReader extends LineReader {
-  readonly #table: CsvEvents;
+  readonly #table: Table;
   /** Knows the same columns, and takes rows that stand in no file. */
-  readonly #trial: CsvEvents;
+  readonly #trial: Table;
   /** Rows that hold whole operations. */
   #operations: OperationRows | undefined;
   /** The first time. */
@@ -35,22 +45,16 @@ export class TableReader extends LineReader {
   constructor(
     packer: Packer,
     picker: EventPicker | undefined,
-    { map, room }: { readonly map: ColumnMap | undefined; readonly room: number },
+    { table, room }: { readonly table: (sink: RecordSink) => Table; readonly room: number },
   ) {
     super({ notation: 'table', packer, picker });
     this.#room = room;
-    this.#table = new CsvEvents(
-      sinkOf((note) => packer.notes.push(note)),
-      map,
-    );
-    this.#trial = new CsvEvents(
-      sinkOf(() => {}),
-      map,
-    );
+    this.#table = table(refusingSink((note) => packer.notes.push(note)));
+    this.#trial = table(refusingSink());
   }
 
   protected override events(last: boolean): number {
-    const taken = super.events(last);
+    const taken = this.rows(last);
     if (taken < 0 || !last) return taken;
     const { rows } = this.#table;
     rows.endless += this.#operations?.endless ?? 0;
@@ -58,8 +62,15 @@ export class TableReader extends LineReader {
     const notes = this.#operations === undefined ? [] : this.#operations.finish();
     this.packer.notes.push(...(notes ?? []));
     this.packer.reordered =
-      this.#operations !== undefined && (this.#saysMore || !this.#operations.areInPieces);
+      this.#operations !== undefined &&
+      this.lastIndex < READ_AGAIN_MAX &&
+      (this.#saysMore || !this.#operations.areInPieces);
     return notes === undefined ? -1 : taken;
+  }
+
+  /** Takes the rows that are whole; answers as `scan` does. */
+  protected rows(last: boolean): number {
+    return super.events(last);
   }
 
   protected override take(event: Scanned, from: number): boolean {
@@ -79,13 +90,14 @@ export class TableReader extends LineReader {
     const found = this.#table.rows.handOn();
     if (found === undefined) return true;
     if (!this.#begun) this.#begin(found);
+    if ('begins' in found !== (this.#operations !== undefined)) return false;
     this.packer.answered ||= this.#table.rows.answered;
     const times = 'begins' in found ? [found.begins, found.ends] : [found.at];
     if (!times.every((time) => isAlike(this.#first, time))) return false;
     if ('begins' in found && isFault(found.invoke)) return false;
     const record = this.#recordOf(found);
     this.#saysMore ||= 'node' in record || 'error' in record;
-    // What an empty text is all rows tell together.
+    // Where somebody writes an empty text, all rows tell together what it is.
     return record['value'] !== '' && !this.#table.rows.isUnsure && this.record(record, from, to);
   }
 
@@ -120,9 +132,9 @@ export class TableReader extends LineReader {
 
   /** With its times as they stand there; an operation as its end. */
   #recordOf(found: Row | Operation): Json {
-    if (!('begins' in found)) return { ...found.record, ...this.#time('time', found.at) };
+    if (!('begins' in found)) return { ...withNil(found.record), ...this.#time('time', found.at) };
     const { begins, ends, end } = found;
-    return { ...end, ...this.#time('time', begins), ...this.#time('ends', ends) };
+    return { ...(end && withNil(end)), ...this.#time('time', begins), ...this.#time('ends', ends) };
   }
 
   /** Long ones by their digits. */
@@ -140,27 +152,20 @@ export class TableReader extends LineReader {
 function isAlike(first: Moment | undefined, time: Moment | undefined): boolean {
   if (time === undefined) return true;
   if (first === undefined) return false;
-  return typeof first.whole === typeof time.whole && (first.rest !== 0 || time.rest === 0);
+  if (first.whole > Number.MAX_SAFE_INTEGER !== time.whole > Number.MAX_SAFE_INTEGER) return false;
+  return (
+    typeof first.whole === typeof time.whole &&
+    (first.rest !== 0 || time.rest === 0 || first.whole === 0)
+  );
+}
+
+/** Some languages answer with an empty text where there is nothing. */
+function withNil(event: Json): Json {
+  return event['value'] === '' && ASKING.has(String(event['f']))
+    ? { ...event, value: null }
+    : event;
 }
 
 function isFault({ process }: Json): boolean {
   return process === 'nemesis' || process === 'final';
-}
-
-/** False: it was refused. */
-function asks(what: () => void): boolean {
-  try {
-    what();
-    return true;
-  } catch (error) {
-    if (error instanceof Refused) return false;
-    throw error;
-  }
-}
-
-function sinkOf(note: (what: string) => void): RecordSink {
-  const refuse = (): never => {
-    throw new Refused();
-  };
-  return { record: refuse, torn: refuse, refuse, note, answered() {} };
 }

@@ -19,23 +19,22 @@ export class TxnIntake {
 
   /** Takes the event that was read last. False: it fits nowhere, or did something else than was asked for. */
   add({ process, type, micros }: Scanned, event: number): boolean {
-    const slot = this.#open.slot(process);
-    if (slot < 0) return false;
-    const t = this.#open.at(slot);
+    const t = this.#open.of(process);
     const said = micros < 0 ? undefined : this.reader.micros;
     if ((type === INVOKE) !== t < 0) return false;
     if (type === INVOKE) {
-      this.#open.open(slot, this.columns.invoke(process, event, said));
+      this.#open.open(process, this.columns.invoke(process, event, said));
       return true;
     }
-    this.#open.close(slot);
+    this.#open.close(process);
     const end = type === OK_EVENT ? OK : type === INFO_EVENT ? INFO : FAIL;
     return this.columns.complete(t, end, event, said);
   }
 
   /** With the transactions that never ended. */
   finish(): Txns {
-    for (const slot of this.#open.taken()) this.columns.complete(this.#open.at(slot), INFO, -1);
+    for (const process of this.#open.busy())
+      this.columns.complete(this.#open.of(process), INFO, -1);
     return this.columns.finish();
   }
 }

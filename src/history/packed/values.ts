@@ -3,7 +3,6 @@
  * holds as negative numbers. Equal values have equal numbers.
  */
 import type { Value } from '../../base/operation.ts';
-import { usualForm } from '../same-text.ts';
 import { LargeMap } from './large-map.ts';
 
 export const NIL = -1;
@@ -19,11 +18,6 @@ export class Values {
   readonly #plain = new LargeMap<number | string>();
   /** Lists and bytes, by their text. */
   readonly #structured = new LargeMap<string>();
-
-  /** Texts that are numbers, or have another form: the ordinary reader knows whether they stand for those. */
-  get saysNumbers(): boolean {
-    return this.#table.some((x) => typeof x === 'string' && usualForm(x) !== undefined);
-  }
 
   /** How many there are in the table. */
   get size(): number {

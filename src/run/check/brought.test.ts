@@ -393,7 +393,7 @@ describe('what others call things', () => {
       expect(said).toMatch(/^true\n/);
       expect(said).toContain('fields: process=p,type=type,f=f,key=k,time=t_ns');
       expect(said).toContain('in the order of their times');
-      expect(said).toContain('operations: set as write, get as read');
+      expect(said).toContain('operations: get as read, set as write');
       expect(said).toContain('"1" and 1 are taken as one value');
     }
   });

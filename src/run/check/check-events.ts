@@ -12,9 +12,10 @@ import { UserError } from '../../base/user-error.ts';
 import type { History, HistoryEvent, HistoryHeader } from '../../history/event.ts';
 import { splitKeys, withoutVersions } from '../../history/independent.ts';
 import { withInitials } from '../../history/initial-writes.ts';
-import { withAdditions, withKnownNames } from '../../history/known-names.ts';
-import { readHistory } from '../../history/read.ts';
+import { withAdditions, withAnswers, withKnownNames } from '../../history/known-names.ts';
+import { type ReadOptions, readHistory } from '../../history/read.ts';
 import { inOneForm } from '../../history/same-text.ts';
+import { beginningOf } from './beginning.ts';
 import type { CheckJob, Checked } from './checked.ts';
 import { judgeNodeLogs } from './node-logs.ts';
 import { withStates } from './possible-states.ts';
@@ -27,8 +28,14 @@ export async function checkEvents(
   job: CheckJob,
   onProgress: (progress: CheckProgress) => void,
 ): Promise<Checked> {
-  const { request, verdictOnly, initials } = job;
-  const { history, notes, judgement, queueModel: found } = await readToJudge(job);
+  const { request, verdictOnly } = job;
+  const {
+    history,
+    notes,
+    judgement,
+    initials,
+    queueModel: found,
+  } = await readToJudge(job, (read, of) => onProgress({ done: 0, of: 0, read: read / of }));
   const own = await Promise.all((job.ownCheckers ?? []).map(loadChecker));
   const logs = await judgeNodeLogs(job.path, request.logPatterns);
   const began = performance.now();
@@ -52,23 +59,29 @@ export async function checkEvents(
 /** The history in the form in which it is judged, with the settings of the check. Throws a `UserError`. */
 export async function readToJudge(
   job: CheckJob,
-): Promise<Pick<Checked, 'notes' | 'queueModel'> & { history: History; judgement: Judgement }> {
-  const { path, request, model, independent, map, timedOut, initials } = job;
-  const read = await readHistory(path, { map, timedOut });
+  onRead?: ReadOptions['onRead'],
+): Promise<
+  Pick<Checked, 'notes' | 'queueModel'> &
+    Pick<CheckJob, 'initials'> & { history: History; judgement: Judgement }
+> {
+  const { path, request, model, independent, map, timedOut } = job;
+  const read = await readHistory(path, { map, timedOut, onRead });
   const { headed, foreign } = read;
+  const isTold = headed || (model !== undefined && isPath(model));
+  const answered = isTold ? undefined : withAnswers(read.history);
   const {
     history: keyed,
     split,
     inDoubt,
-  } = splitKeys(read.history, independent ?? (headed ? 'no' : 'auto'));
+  } = splitKeys(answered?.history ?? read.history, independent ?? (headed ? 'no' : 'auto'));
   const plain = foreign ? withoutVersions(keyed) : undefined;
   const apart = plain ?? keyed;
   const { history: alike, notes: forms } = inOneForm(apart, headed);
+  const { initial, initials, notes: taken } = beginningOf(job, alike, headed);
   const begun = initials === undefined ? alike : withInitials(alike, initials, model);
   // A model named by flag replaces the checks that the tool's header would ask for.
   const asked = model === undefined || headed ? begun : { ...begun, header: PLAIN };
-  const named =
-    headed || (model !== undefined && isPath(model)) ? undefined : inPlainWords(asked, model);
+  const named = isTold ? undefined : inPlainWords(asked, model);
   const history = named?.history ?? asked;
   const nilRead = request.nilRead ?? read.nilRead;
   const chosenNil = foreign && request.nilRead === undefined;
@@ -77,11 +90,14 @@ export async function readToJudge(
   const chosen = queue ?? (await chooseModel(history, model, checkers));
   return {
     history,
+    initials,
     queueModel: queue?.model,
     notes: [
       ...read.notes,
+      ...(answered === undefined ? [] : [answered.note]),
       ...(plain === undefined ? [] : ['values are [version value]: versions are not judged']),
       ...forms,
+      ...taken,
       ...(named?.notes ?? []),
       ...(inDoubt === true ? [PAIRS] : []),
       ...readingNotes(split, nilRead, silentReads(history.events), chosenNil),
@@ -90,7 +106,7 @@ export async function readToJudge(
     judgement: {
       nilRead,
       failedCas: request.failedCas,
-      initial: request.initial,
+      initial,
       ...(chosen.model !== undefined && { model: chosen.model }),
     },
   };
@@ -104,7 +120,7 @@ export function inPlainWords(
   history: History,
   model?: string,
 ): { readonly history: History; readonly notes: readonly string[] } {
-  const known = knownNames(history);
+  const known = knownNames(history, model);
   const added = withAdditions(known?.history ?? history, model);
   return {
     history: added?.history ?? known?.history ?? history,
@@ -113,13 +129,15 @@ export function inPlainWords(
 }
 
 /** Undefined: all names are known, or some have no known meaning. */
-function knownNames(history: History): ReturnType<typeof withKnownNames> {
+function knownNames(history: History, model = 'append-kv'): ReturnType<typeof withKnownNames> {
   const { events } = history;
   const isKnown = (f: string): boolean => KNOWN.has(f);
   // Put, get and append on strings have a model of their own.
-  const texts = events.every(
-    ({ f, value }) => ON_TEXTS.has(f) && (value === null || typeof value === 'string'),
-  );
+  const texts =
+    model === 'append-kv' &&
+    events.every(
+      ({ f, value }) => ON_TEXTS.has(f) && (value === null || typeof value === 'string'),
+    );
   const fits = events.every(({ f }) => isKnown(f) && (texts || (f !== 'get' && f !== 'put')));
   return fits ? undefined : withKnownNames(history, isKnown);
 }

@@ -1,5 +1,5 @@
 /** What ends a check from outside leaves a verdict behind: unknown, with the place that was too wide. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Worker } from 'node:worker_threads';
@@ -62,6 +62,17 @@ test('no thread is left of a history that is searched in parts', { timeout: 180_
   expect(verdict).toMatchObject({ valid: true, operations: 560_000 });
   expect(threads.length).toBeGreaterThan(2);
   await expect.poll(() => threads.filter(({ threadId }) => threadId !== -1).length).toBe(0);
+});
+
+test('a damaged line is named even where memory does not last to it', async () => {
+  const path = join(dir, 'damaged.jsonl');
+  writeHistory(path, { operations: 400_000, clients: 5, values: 0, lostPermille: 0, keys: 1 });
+  appendFileSync(path, '{"process":\n');
+  const { verdict } = await checkFile({ path, request: {} }, { timeLimitS: 60, memoryMb: 48 });
+  expect(verdict).toMatchObject({
+    reason: 'memory',
+    why: expect.stringContaining('Line 800002 is damaged'),
+  });
 });
 
 describe('a check that is too wide', () => {

@@ -203,6 +203,17 @@ function tooLate(timeLimitS: number, progress: CheckProgress | undefined): Check
 function broken(error: NodeJS.ErrnoException, progress: CheckProgress | undefined): Checked {
   if (error.code !== 'ERR_WORKER_OUT_OF_MEMORY')
     return undecided('crashed-check', `The check broke: ${error.message}`);
+  const { read, oddLine } = progress ?? {};
+  if (read !== undefined) {
+    const cause =
+      oddLine === undefined
+        ? ''
+        : ` Line ${oddLine} is damaged or of a rare form, so all events were kept, at a kilobyte each.`;
+    return undecided(
+      'memory',
+      `The check ran out of memory after it had read ${Math.floor(100 * read)} % of the file.${cause}`,
+    );
+  }
   return undecided(
     'memory',
     `The check ran out of memory.${placeText(progress)} Give it more, or use fewer clients per key (--keys).`,

@@ -6,6 +6,8 @@ import { basename } from 'node:path';
 import type { CheckProgress } from '../../checkers/linearizable.ts';
 import type { PackedHistory } from '../../history/packed/packed-history.ts';
 import { readEvents, readPacked } from '../../history/packed/read-packed.ts';
+import { asIn } from '../../history/same-text.ts';
+import { otherReading } from './beginning.ts';
 import type { CheckJob, Checked } from './checked.ts';
 import type { Txns } from '../../history/packed/txns.ts';
 import { RegisterCheck, modelNote } from './check-registers.ts';
@@ -21,10 +23,11 @@ export async function checkJob(
   onProgress: OnProgress = () => {},
   helpers?: Helpers,
 ): Promise<Checked> {
-  const fast = await checkFast(job, onProgress, helpers);
+  let oddLine: number | undefined;
+  const fast = await checkFast(job, onProgress, helpers, (line) => (oddLine = line));
   if (fast !== undefined) return fast;
   const { checkEvents } = await import('./check-events.ts');
-  return checkEvents(job, onProgress);
+  return checkEvents(job, (progress) => onProgress({ ...progress, oddLine }));
 }
 
 /**
@@ -35,17 +38,20 @@ async function checkFast(
   job: CheckJob,
   onProgress: OnProgress,
   helpers: Helpers | undefined,
+  onOdd: (line: number) => void,
 ): Promise<Checked | undefined> {
   const { path, request, model, independent, ownCheckers = [] } = job;
   if (request.logPatterns !== undefined || ownCheckers.length > 0) return undefined;
-  if (job.timedOut === 'unknown' || job.initials !== undefined) return undefined;
+  if ((job.initials ?? otherReading(request.initial)) !== undefined) return undefined;
   if (model !== undefined && isPath(model)) return undefined;
   const registers = new RegisterCheck(job, onProgress, helpers);
   const history = await readPacked(path, {
     independent,
     model,
     map: job.map,
+    timedOut: job.timedOut,
     parts: registers,
+    onOdd,
     onRead: (read, of) => onProgress({ done: 0, of: 0, read: read / of }),
   });
   if (history === undefined) return undefined;
@@ -54,7 +60,7 @@ async function checkFast(
 }
 
 async function checkTransactions(
-  { path, request, model, verdictOnly }: CheckJob,
+  { path, request, model, verdictOnly, timedOut }: CheckJob,
   history: PackedHistory,
   txns: Txns,
 ): Promise<Checked | undefined> {
@@ -66,7 +72,11 @@ async function checkTransactions(
   const checkMs = performance.now() - began;
   const named = verdict.valid === false ? verdict.anomalies : [];
   const wanted = new Set(named.flatMap((a) => [...a.operations, ...(a.optional ?? [])]));
-  const events = wanted.size === 0 ? [] : await readEvents(path, wanted);
+  const events = wanted.size === 0 ? [] : await readEvents(path, wanted, { timedOut });
+  // The initial value may stand there in another form.
+  const shown = { header: history.header, events, nemesis: history.nemesis };
+  const { initial } = request;
+  if (initial !== undefined && asIn(shown)(initial) !== initial) return undefined;
   const told = model ?? history.header.model;
   return {
     verdict: withoutOrder({ ...verdict, checkMs }),
@@ -74,6 +84,6 @@ async function checkTransactions(
       ...history.notes.map((note) => `${basename(path)}: ${note}`),
       ...(told === undefined ? [modelNote(txns.kind)] : []),
     ],
-    shown: { header: history.header, events, nemesis: history.nemesis },
+    shown,
   };
 }

@@ -75,7 +75,7 @@ test.each([
   const parts: number[] = [];
   const rest = await readPacked(path, {
     parts: {
-      names: registers.names,
+      knows: registers.knows,
       room: 4000,
       take: async (part) => {
         parts.push(part.n);
@@ -101,7 +101,7 @@ async function inParts(name: string, rows: readonly string[]): Promise<Checked |
   await writeFile(path, ['process,event,op,key,value,index', ...rows].join('\n'));
   const registers = new RegisterCheck({ path, request: {} }, () => {}, undefined);
   const take = registers.take.bind(registers);
-  const rest = await readPacked(path, { parts: { names: registers.names, room: 100_000, take } });
+  const rest = await readPacked(path, { parts: { knows: registers.knows, room: 100_000, take } });
   return rest && registers.finish(rest);
 }
 
@@ -166,7 +166,7 @@ test.each(['operations', 'events'] as const)(
     const rest = await readPacked(path, {
       rows: 500,
       parts: {
-        names: registers.names,
+        knows: registers.knows,
         room: 2000,
         take: async (part) => {
           said.push(part.nilRead);

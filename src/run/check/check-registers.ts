@@ -7,17 +7,18 @@ import { plural } from '../../base/figures.ts';
 import { packedCheck } from '../../checkers/check-packed.ts';
 import { type KeySum, type Told, emptySum, sumOf, verdictOf } from '../../checkers/key-sum.ts';
 import type { CheckProgress } from '../../checkers/linearizable.ts';
-import { REGISTER_OPERATIONS } from '../../checkers/packed-columns.ts';
 import { nilReadIn } from '../../history/history-parser.ts';
 import type { PackedHistory } from '../../history/packed/packed-history.ts';
 import type { Parts } from '../../history/packed/read-packed.ts';
+import { inUsualForm, numbersNote } from '../../history/same-text.ts';
+import { asRegisters, isOfRegister, isOnTexts, modelOf, nameNotes } from './as-registers.ts';
 import type { CheckJob, Checked } from './checked.ts';
 import { explainable } from './explainable.ts';
 import { type Helpers, judgeKeys } from './key-team.ts';
 import { readingNotes } from './reading-notes.ts';
 
 export class RegisterCheck implements Parts {
-  readonly names = REGISTER_OPERATIONS;
+  readonly knows = isOfRegister;
   readonly #job: CheckJob;
   readonly #onProgress: (progress: CheckProgress) => void;
   readonly #helpers: Helpers | undefined;
@@ -50,35 +51,41 @@ export class RegisterCheck implements Parts {
 
   /** Judges the rest, or all if there were no parts. Undefined: the general check has to judge the history. */
   async finish(rest: PackedHistory): Promise<Checked | undefined> {
-    const { path, model } = this.#job;
     const told = await this.#judge(rest, this.#sum !== undefined);
     if (told === undefined || this.#sum === undefined) return undefined;
     const judged = verdictOf(this.#sum, told);
     const verdict = { ...judged, checkMs: this.#ms, workers: this.#workers };
-    const { header, nemesis, words, notes, split, nils, foreign } = rest;
-    const chosenNil = foreign && this.#job.request.nilRead === undefined;
-    const plain = words.every((f) => f === 'read' || f === 'write');
-    const answer = {
-      verdict,
-      notes: [
-        ...notes.map((note) => `${basename(path)}: ${note}`),
-        ...readingNotes(split, this.#ask(rest).nilRead, nils, chosenNil),
-        ...((model ?? header.model) === undefined
-          ? [modelNote(plain ? 'register' : 'cas-register')]
-          : []),
-        ...(this.#left > 0
-          ? [`so much is wrong that the check left out ${plural(this.#left, 'key')}`]
-          : []),
-      ],
-    };
+    const { header, headed, nemesis, split } = rest;
+    const answer = { verdict, notes: this.#notes(rest) };
     if (verdict.valid !== false) return { ...answer, shown: { header, events: [], nemesis } };
     const { explainSuspects } = await import('./explain-suspects.ts');
-    const read = { header, nemesis, split, n: rest.reordered ? 0 : verdict.operations };
-    const explained = await explainSuspects(this.#job, read, verdict, this.#ask(rest));
+    const read = { header, headed, nemesis, split, n: rest.reordered ? 0 : verdict.operations };
+    const ask = {
+      ...(isOnTexts(rest, this.#job.model) && { model: 'append-kv' }),
+      ...this.#ask(rest),
+    };
+    const explained = await explainSuspects(this.#job, read, verdict, ask);
     return explained && { ...answer, ...explained };
   }
 
+  #notes(history: PackedHistory): string[] {
+    const { path, model, request } = this.#job;
+    const { header, notes, split, nils, foreign, textsOnly, numbersAsText } = history;
+    const chosenNil = foreign && request.nilRead === undefined && !isOnTexts(history, model);
+    return [
+      ...notes.map((note) => `${basename(path)}: ${note}`),
+      ...(numbersAsText > 0 && !textsOnly ? [numbersNote(numbersAsText)] : []),
+      ...nameNotes(history, model),
+      ...readingNotes(split, this.#ask(history).nilRead, nils, chosenNil),
+      ...((model ?? header.model) === undefined ? [modelNote(modelOf(history))] : []),
+      ...(this.#left > 0
+        ? [`so much is wrong that the check left out ${plural(this.#left, 'key')}`]
+        : []),
+    ];
+  }
+
   async #judge(history: PackedHistory, partial: boolean): Promise<Told | undefined> {
+    if (history.answersElsewhere) return undefined;
     const began = performance.now();
     const judged = this.#sum?.keys ?? 0;
     const onProgress = ({ done, of, ...progress }: CheckProgress): void =>
@@ -88,7 +95,7 @@ export class RegisterCheck implements Parts {
         of: Math.max(of, history.allKeys ?? 0),
       });
     const ask = { ...this.#ask(history), onProgress, last: true, partial };
-    const check = packedCheck(history, ask);
+    const check = packedCheck(asRegisters(history, this.#job.model), ask);
     if (check === undefined) return undefined;
     this.#workers = Math.max(this.#workers, await judgeKeys(check, this.#helpers));
     const sum = check.sum();
@@ -101,8 +108,14 @@ export class RegisterCheck implements Parts {
 
   #ask(history: PackedHistory) {
     const { request, model, verdictOnly = false } = this.#job;
-    const nilRead = request.nilRead ?? nilReadIn(history.header) ?? history.nilRead;
-    return { ...request, ...(model !== undefined && { model }), nilRead, verdictOnly };
+    const onTexts = isOnTexts(history, model);
+    const nilRead = onTexts
+      ? 'unset'
+      : (request.nilRead ?? nilReadIn(history.header) ?? history.nilRead);
+    const ask = { ...request, ...(model !== undefined && { model }), nilRead, verdictOnly };
+    const { initial } = request;
+    if (history.headed || typeof initial !== 'string') return ask;
+    return { ...ask, initial: onTexts && initial === '' ? null : inUsualForm(initial) };
   }
 }
 

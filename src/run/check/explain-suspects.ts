@@ -5,12 +5,13 @@
 import { type CheckRequest, checkHistory } from '../../checkers/check.ts';
 import type { Anomaly, Invalid } from '../../checkers/verdict.ts';
 import type { History } from '../../history/event.ts';
-import { showsLists } from '../../history/known-names.ts';
+import { showsLists, withKnownNames } from '../../history/known-names.ts';
 import { splitKeys, withoutVersions } from '../../history/independent.ts';
 import type { PackedHistory } from '../../history/packed/packed-history.ts';
 import { readOperations } from '../../history/read-operations.ts';
-import { hasOtherForm } from '../../history/same-text.ts';
+import { asIn, hasOtherForm, inOneForm } from '../../history/same-text.ts';
 import { evidenceOf } from '../results.ts';
+import { isOfRegister } from './as-registers.ts';
 import type { CheckJob } from './checked.ts';
 import { explainable } from './explainable.ts';
 import { withStates } from './possible-states.ts';
@@ -21,17 +22,21 @@ import { withStates } from './possible-states.ts';
  * judge the history.
  */
 export async function explainSuspects(
-  { path, map }: Pick<CheckJob, 'path' | 'map'>,
-  packed: Pick<PackedHistory, 'header' | 'nemesis' | 'split' | 'n'>,
+  { path, map, timedOut }: Pick<CheckJob, 'path' | 'map' | 'timedOut'>,
+  packed: Pick<PackedHistory, 'header' | 'headed' | 'nemesis' | 'split' | 'n'>,
   verdict: Invalid,
-  ask: CheckRequest,
+  request: CheckRequest,
 ): Promise<{ readonly verdict: Invalid; readonly shown: History } | undefined> {
-  const { header, nemesis } = packed;
+  const { header, headed, nemesis } = packed;
   const suspects = explainable(verdict.anomalies);
   const named = suspects.map(({ operations, optional = [] }) => [operations, optional]);
-  const events = await readOperations(path, new Set(named.flat(2)), packed.n, map);
+  const events = await readOperations(path, new Set(named.flat(2)), packed.n, { map, timedOut });
   const read = { header, events, nemesis };
-  const { history } = splitKeys(read, packed.split ? 'yes' : 'no');
+  const keyed = splitKeys(read, packed.split ? 'yes' : 'no').history;
+  const history = headed ? keyed : asJudged(keyed, request);
+  const { initial } = request;
+  const ask =
+    headed || initial === undefined ? request : { ...request, initial: asIn(history)(initial) };
   // These are no registers as they stand there, or may be none.
   if (showsLists(history.events) || withoutVersions(history) !== undefined) return undefined;
   const judged = checkHistory(history, { ...ask, checkers: ['linearizable'] });
@@ -49,4 +54,12 @@ export async function explainSuspects(
   // Another form of the same text may stand elsewhere.
   if (shown.events.some(({ value }) => hasOtherForm(value))) return undefined;
   return { verdict: { ...verdict, anomalies }, shown };
+}
+
+/** Events of another tool, with the values and names that they had as columns. */
+function asJudged(given: History, { model }: CheckRequest): History {
+  const { history } = inOneForm(given, false);
+  return model === 'append-kv'
+    ? history
+    : (withKnownNames(history, isOfRegister)?.history ?? history);
 }

@@ -1,0 +1,72 @@
+/**
+ * Reads JSON objects with names of their own as the rows of a table: one after the other, or in one list. A row is an
+ * object with the blanks and commas before it.
+ */
+import type { ColumnMap } from '../formats/fields.ts';
+import { JsonObjects } from '../formats/json-objects.ts';
+import { NamedFields } from '../formats/named-fields.ts';
+import type { RecordSink } from '../formats/record-sink.ts';
+import { CLOSE_MAP, OPEN_MAP, valueEnd } from './characters.ts';
+import type { EventPicker } from './event-picker.ts';
+import type { Packer } from './packer.ts';
+import { type Table, TableReader } from './table-reader.ts';
+
+/** A longer object may hold the whole history. */
+const LENGTH_MAX = 1 << 16;
+
+export class JsonRowReader extends TableReader {
+  #isFirst = true;
+
+  constructor(
+    packer: Packer,
+    picker: EventPicker | undefined,
+    { map, room }: { readonly map: ColumnMap | undefined; readonly room: number },
+  ) {
+    super(packer, picker, { table: (sink) => tableOf(sink, map), room });
+  }
+
+  protected override rows(last: boolean): number {
+    const { bytes, packer } = this;
+    if (this.#isFirst) {
+      const [before = ''] = /^\s*\[?/.exec(bytes.toString('latin1', 0, LENGTH_MAX)) ?? [];
+      this.at = before.length;
+      packer.line = before.split('\n').length;
+      this.#isFirst = false;
+    }
+    for (const whole = bytes.lastIndexOf(CLOSE_MAP); this.at < whole;) {
+      const known = this.known();
+      const lines = known === -1 ? this.#next() : known;
+      if (lines === -1) break;
+      if (lines < 0) return -1;
+      packer.line += lines;
+    }
+    if (bytes.length - this.at > LENGTH_MAX) return -1;
+    if (!last) return this.at;
+    return /^[\s,\]]*$/.test(bytes.toString('latin1', this.at)) ? bytes.length : -1;
+  }
+
+  /** Takes a row whose shape is not known: the ends of lines in it. −1: it is not whole; −2: it cannot be packed. */
+  #next(): number {
+    const { bytes, at: from } = this;
+    const to = valueEnd(bytes, from, OPEN_MAP, CLOSE_MAP);
+    if (to === 0) return -1;
+    const text = bytes.toString('utf8', from, to);
+    this.at = to;
+    const isRow = to - from <= LENGTH_MAX && /^[\s,]*\{\s*"/.test(text);
+    return isRow && this.line(text, from, to) ? text.split('\n').length - 1 : -2;
+  }
+}
+
+function tableOf(sink: RecordSink, map: ColumnMap | undefined): Table {
+  const fields = new NamedFields(sink, map);
+  return {
+    rows: fields.rows,
+    isOpen: false,
+    line(text, line = 1) {
+      const { count } = fields;
+      new JsonObjects(fields, { line }).push(text);
+      if (fields.count !== count + 1) sink.refuse('this is not one row.', text, line);
+    },
+    finish: () => fields.finish(),
+  };
+}

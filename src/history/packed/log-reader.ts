@@ -1,0 +1,63 @@
+/** Reads Jepsen's `history.txt` and `jepsen.log`. Shapes begin at the process: what stands before it says nothing. */
+import { LogEvents, logRecord } from '../formats/log-events.ts';
+import { NamedFields } from '../formats/named-fields.ts';
+import { saysTimedOut } from '../timed-out.ts';
+import { BLANK, COLON, NEWLINE } from './characters.ts';
+import { LineReader } from './line-reader.ts';
+import { asks, refusingSink } from './refusing-sink.ts';
+import type { Scanned } from './scanned.ts';
+import { NIL, NONE } from './values.ts';
+
+type Json = Record<string, unknown>;
+
+export class LogReader extends LineReader {
+  readonly #sink = refusingSink();
+  readonly #fields = new NamedFields(this.#sink, undefined);
+  /** Gets the other lines: events of another kind among them are for the ordinary reader. */
+  readonly #others = new LogEvents(this.#fields);
+
+  protected override events(last: boolean): number {
+    const taken = super.events(last);
+    return last && this.lastIndex < 0 ? -1 : taken;
+  }
+
+  protected override known(): number {
+    this.at = processAt(this.bytes, this.at);
+    return super.known();
+  }
+
+  protected override line(text: string, from: number, to: number): boolean {
+    const record = this.parse(text);
+    if (record === undefined)
+      return asks(() => this.#others.line(text.trimEnd())) && this.#fields.count === 0;
+    if (record['process'] === 'nemesis') return this.record(record, from, to);
+    const begin = processAt(this.bytes, from);
+    const alone = this.parse(this.bytes.toString('utf8', begin, to));
+    return JSON.stringify(alone) === JSON.stringify(record) && this.record(record, begin, to);
+  }
+
+  /** A text in the place of the value may be the error, which no shape can tell. */
+  protected override take(event: Scanned, from: number): boolean {
+    const { value } = event;
+    if (value < NIL && value !== NONE && saysTimedOut(this.packer.values.of(value))) return false;
+    return super.take(event, from);
+  }
+
+  protected override parse(text: string): Json | undefined {
+    let record: Json | undefined;
+    // Colours of a terminal are left to the ordinary reader.
+    if (!text.includes('\u001B')) asks(() => (record = logRecord(text, 0, this.#sink)));
+    return record;
+  }
+}
+
+/** Where the word before the first keyword of a line begins; the line's own beginning if there is none. */
+function processAt(b: Buffer, from: number): number {
+  let word = from;
+  for (let p = from; p < b.length && b[p] !== NEWLINE; p++) {
+    if ((b[p] as number) > BLANK || (b[p + 1] as number) <= BLANK) continue;
+    if (b[p + 1] === COLON) return word;
+    word = p + 1;
+  }
+  return from;
+}
