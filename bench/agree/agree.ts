@@ -85,15 +85,26 @@ const scratch = mkdtempSync(join(tmpdir(), 'hermes-agree-'));
 
 /** The history as peers read it. */
 async function questionOf(path: string, initial: Value): Promise<Question | undefined> {
-  const { history, foreign } = await readHistory(path);
+  const { history, foreign, nilRead } = await readHistory(path);
   const split = splitKeys(history, foreign ? 'auto' : 'no').history;
   const object = objectOf(split);
   if (object === undefined) return undefined;
   const file = join(scratch, 'history.edn');
-  writeFileSync(file, [...writtenHistory(split, 'edn')].join(''));
+  const told = nilRead === 'any' ? withoutNilReads(split) : split;
+  writeFileSync(file, [...writtenHistory(told, 'edn')].join(''));
   const keyed = split.events.some(({ key }) => key !== undefined);
   const begins = initial ?? split.header.initial ?? null;
   return { file, object, keyed, initial: begins, models: flags['consistency-models'].split(',') };
+}
+
+/** In Jepsen's histories a read of nil says nothing. Porcupine takes it at its word, unless it is told as failed. */
+function withoutNilReads(history: History): History {
+  const events = history.events.map((event) =>
+    event.f === 'read' && event.type === 'ok' && event.value === null
+      ? { ...event, type: 'fail' as const }
+      : event,
+  );
+  return { ...history, events };
 }
 
 const tally = new Map<string, { same: number; known: number; open: number; undecided: number }>();
