@@ -300,7 +300,7 @@ export class HistoryParser implements RecordSink {
   }
 
   #refuse(why: string): never {
-    const text = this.#text;
+    const text = this.#text.slice(0, 1000).replaceAll(/[\t\r\n]\s*/g, ' ');
     const short = text.length > 100 ? `${text.slice(0, 99)}…` : text;
     // What it holds must not steer a terminal.
     const shown = short.replaceAll(/\p{Cc}/gu, '\uFFFD');

@@ -36,6 +36,8 @@ const NO_END = /^(?:0|-1|(?:0001|1970)-01-01[T ]00:00:00.*)$/;
 /** Other words for an end say that it is over, and not how it went. */
 const SUCCESS = /^:?(?:ok|success|true|2\d\d$)/i;
 
+const SUM = /^(?:(?:grand )?total|sum|average):?$/i;
+
 interface Given extends Timed, Told {
   readonly cells: readonly unknown[];
 }
@@ -112,8 +114,8 @@ export class Rows {
     this.#isJepsens ||= columns.isJepsens === true;
     if (own) this.#alone++;
     const isNamed = f !== null && typeof f !== 'number' && f !== 'true' && f !== 'false';
-    // Sums and remarks below a table say neither what was done nor when.
-    if (!isNamed && of('type') === null && of('start') === null)
+    // Sums and remarks below a table say neither what was done nor when, or are called so.
+    if (!isNamed && of('type') === null && (of('start') === null || SUM.test(String(cells[0]))))
       return this.#sink.note(`line ${line} holds no operation and was left out`);
     if (!isNamed && f !== null)
       this.#refuse(row, `the operation is ${f}: say what that means, as in --map read=0,write=1.`);

@@ -243,6 +243,11 @@ test('keys of another name count in EDN', async () => {
   expect(await judged(told.join('\n'))).toMatch(/^false\n.*returned 2/);
 });
 
+test('a row that sums up the times is left out', async () => {
+  const said = await judged('client,op,value,start,end\n0,write,1,1,2\n0,read,1,3,4\nTotal,,,4,6');
+  expect(said).toMatch(/^true[^]*line 4 holds no operation/);
+});
+
 describe('--init', () => {
   const reads = (x: unknown, y: unknown): string =>
     rows(
