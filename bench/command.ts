@@ -5,8 +5,9 @@
  *     npm run build && node bench/command.ts [--operations 1000000] [--rounds 5] [--porcupine PATH]
  *
  * Seconds of CPU, the fewest of several rounds in turn, since they change least with what else a machine does; and how
- * many times those of the others `hermes check` takes. PATH (or HERMES_PORCUPINE) is called as in `check.ts`, once, and
- * only about many keys: on one key of 30 clients it comes to no end.
+ * many times those of the others `hermes check` takes. Last, how long one waits for it, and how many times the ceiling
+ * that is. PATH (or HERMES_PORCUPINE) is called as in `check.ts`, once, and only about many keys: on one key of 30
+ * clients it comes to no end.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -87,9 +88,11 @@ function measure(row: Row, path: string): string[] {
     });
     return Number(stdout.trim().split('\n').at(-1)) / 1000;
   };
-  let [least, plain] = [Infinity, Infinity];
+  let [least, plain, elapsed] = [Infinity, Infinity, Infinity];
   for (let round = 0; round < Number(flags.rounds); round++) {
+    const began = performance.now();
     least = Math.min(least, own());
+    elapsed = Math.min(elapsed, (performance.now() - began) / 1000);
     plain = Math.min(plain, ceiling());
   }
   const asked = porcupine !== '' && (row.keys ?? 1) > 1 && path.endsWith('.jsonl');
@@ -99,6 +102,7 @@ function measure(row: Row, path: string): string[] {
     least.toFixed(2),
     `${plain.toFixed(2)}, × ${(least / plain).toFixed(1)}`,
     peer === undefined ? '–' : `${peer.toFixed(1)}, × ${(least / peer).toFixed(2)}`,
+    `${elapsed.toFixed(2)}, × ${(elapsed / plain).toFixed(1)}`,
   ];
 }
 
@@ -108,7 +112,7 @@ const print = (cells: readonly string[]): void =>
 const dir = mkdtempSync(join(tmpdir(), 'hermes-bench-'));
 try {
   console.log(`${operations} operations; ${cpus().length} cores, ${cpus()[0]?.model}`);
-  print(['history', 'hermes check', 'ceiling', 'Porcupine']);
+  print(['history', 'hermes check', 'ceiling', 'Porcupine', 'elapsed']);
   for (const row of rows()) {
     const path = join(dir, row.file);
     print(measure(row, path));
