@@ -33,7 +33,7 @@ export class Precedence {
   readonly #in: Int32Array;
   readonly #raised = new IntList();
   readonly #lowered = new IntList();
-  /** Earlier bounds, three numbers each: the node, whether it is the late bound, the value. */
+  /** Earlier bounds, two numbers each: the node, or for its late bound the complement; the value. */
   readonly #trail = new IntList();
   #trying = false;
   readonly #seen: Int32Array;
@@ -68,18 +68,6 @@ export class Precedence {
   add(x: number, y: number): void {
     if (this.#isSure(x, y) || this.#has(x, y)) return;
     this.fresh.push(this.#link(x, y));
-    this.#settle();
-  }
-
-  /** Adds that the moment of a node is after an event. */
-  raise(node: number, event: number): void {
-    this.#raise(node, event);
-    this.#settle();
-  }
-
-  /** Adds that the moment of a node is before an event. */
-  lower(node: number, event: number): void {
-    this.#lower(node, event);
     this.#settle();
   }
 
@@ -132,17 +120,19 @@ export class Precedence {
   undo(mark: Mark): void {
     const edges = mark % EDGES;
     const trail = (mark - edges) / EDGES;
-    while (this.#trail.n > trail) {
-      this.#trail.n -= 3;
-      const [node, isLate, value] = this.#trail.a.subarray(this.#trail.n, this.#trail.n + 3);
-      (isLate === 1 ? this.late : this.early)[node as number] = value as number;
+    const changes = this.#trail.a;
+    for (let at = this.#trail.n - 2; at >= trail; at -= 2) {
+      const node = changes[at] as number;
+      if (node < 0) this.late[~node] = changes[at + 1] as number;
+      else this.early[node] = changes[at + 1] as number;
     }
+    this.#trail.n = trail;
     for (let e = this.#to.n - 1; e >= edges; e--) {
       this.#out[this.#from.a[e] as number] = this.#nextOut.a[e] as number;
       this.#in[this.#to.a[e] as number] = this.#nextIn.a[e] as number;
     }
-    for (const list of [this.#from, this.#to, this.#nextOut, this.#nextIn]) list.n = edges;
-    for (const list of [this.moved, this.fresh, this.#raised, this.#lowered]) list.n = 0;
+    this.#from.n = this.#to.n = this.#nextOut.n = this.#nextIn.n = edges;
+    this.moved.n = this.fresh.n = this.#raised.n = this.#lowered.n = 0;
     this.contradicted = false;
   }
 
@@ -197,8 +187,7 @@ export class Precedence {
   #change(node: number, isLate: 0 | 1, before: number): void {
     this.moved.push(node);
     if (!this.#trying) return;
-    this.#trail.push(node);
-    this.#trail.push(isLate);
+    this.#trail.push(isLate === 1 ? ~node : node);
     this.#trail.push(before);
   }
 

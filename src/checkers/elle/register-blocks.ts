@@ -91,13 +91,6 @@ export class RegisterBlocks {
     return over;
   }
 
-  /** Adds that the whole block is before an event. */
-  lower(version: number, event: number): void {
-    for (let i = this.firstReader[version] as number; i < this.#end(version); i++)
-      this.#graph.lower(this.readers[i] as number, event);
-    this.#graph.lower(this.writer(version), event);
-  }
-
   #end(version: number): number {
     return this.firstReader[version + 1] as number;
   }

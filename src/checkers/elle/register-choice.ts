@@ -1,7 +1,8 @@
 /**
  * rw-register: chooses a total order of each key's versions where the history does not force one. Versions are placed
  * in the order of time, each after the ones placed before. Each choice is followed up; if it leads to a contradiction
- * the pair is swapped, and if that fails too the last choice before is taken back.
+ * the pair is swapped, and if that fails too the last choice before is taken back. Where the wrong choice lies too far
+ * back to be found so, the search begins anew before that place and there applies all that is forced.
  */
 import { IntList } from '../../base/int-list.ts';
 import { orderPlaces } from './order-places.ts';
@@ -9,23 +10,36 @@ import type { Mark } from './precedence.ts';
 import type { RegisterBlocks } from './register-blocks.ts';
 import type { RegisterOrder } from './register-order.ts';
 
+/** How long the search goes on at a place where it does not get further. */
+export interface Patience {
+  /** After so many choices were taken back it looks closer. */
+  readonly closer: number;
+  /** It then follows up everything about so many versions before and behind that place. */
+  readonly near: number;
+  /** After so many it gives up; or after so many in all, and one more for each version. */
+  readonly givesUp: number;
+}
+
 /**
- * `found`: an order was chosen. `none`: every choice leads to a contradiction. `unknown`: more than `takenBackMax`
- * choices were taken back. `key`: the key of each micro-operation.
+ * `found`: an order was chosen. `none`: every choice leads to a contradiction. `unknown`: it gave up. `key`: the key of
+ * each micro-operation.
  */
 export function chooseOrder(
   order: RegisterOrder,
   blocks: RegisterBlocks,
   key: Int32Array,
-  takenBackMax: number,
+  { closer, near, givesUp }: Patience,
 ): 'found' | 'none' | 'unknown' {
   order.arrange();
   const { versions, start, place: placeOf } = blocks;
   const turns = inTime(blocks);
   const made = new Choices();
-  let takenBack = 0;
-  let turn = 0;
-  let place = placeOf[turns[0] as number] as number;
+  let [turn, place] = [0, placeOf[turns[0] as number] as number];
+  /** The furthest turn at which a choice was taken back, and how many were since. */
+  let [stuck, takenBack] = [-1, 0];
+  let left = givesUp + turns.length;
+  /** Up to this turn everything is followed up. */
+  let closeUntil = -1;
   const put = (turned: boolean): boolean => {
     const [version, before] = [turns[turn] as number, versions[place - 1] as number];
     const mark = turned ? order.attempt(version, before) : order.attempt(before, version);
@@ -34,22 +48,40 @@ export function chooseOrder(
     if (turned) order.swap(--place);
     return true;
   };
+  const takeBack = (): boolean => {
+    if (!made.pop()) return false;
+    order.undo(made.mark);
+    if (made.turned) order.swap(made.place - 1);
+    ({ turn, place } = made);
+    return true;
+  };
+  /** Begins anew some turns before, with all that is forced there; further back if that is a contradiction. */
+  const lookCloser = (): boolean => {
+    closeUntil = stuck + near;
+    const around = turns.subarray(Math.max(0, stuck - 2 * near), closeUntil);
+    for (let back = near; ; back *= 8) {
+      let any = true;
+      while (turn > stuck - back && any) any = takeBack();
+      if (order.followUp(around)) return true;
+      if (!takeBack()) return false;
+    }
+  };
   while (turn < turns.length) {
     const first = start[key[turns[turn] as number] as number] as number;
     if (place === first || put(false)) {
-      turn++;
+      if (turn++ === closeUntil) order.stopFollowing();
       place = placeOf[turns[turn] as number] as number;
       continue;
     }
     while (!put(true)) {
-      while (made.pop() && made.turned) {
-        order.undo(made.mark);
-        order.swap(made.place - 1);
+      if (turn > stuck) [stuck, takenBack] = [turn, 0];
+      if (++takenBack > givesUp || --left < 0) return 'unknown';
+      if (takenBack === closer) {
+        if (!lookCloser()) return 'none';
+        break;
       }
-      if (made.turn < 0) return 'none';
-      if (++takenBack > takenBackMax) return 'unknown';
-      order.undo(made.mark);
-      ({ turn, place } = made);
+      do if (!takeBack()) return 'none';
+      while (made.turned);
     }
   }
   return 'found';

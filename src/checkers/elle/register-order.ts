@@ -12,9 +12,6 @@ import { type Mark, NEVER, type Precedence } from './precedence.ts';
 import type { RegisterBlocks } from './register-blocks.ts';
 import { orderPlaces } from './order-places.ts';
 
-/** So many rounds tighten the bounds of whole blocks before edges are added. */
-const ROUNDS = 1;
-
 export class RegisterOrder {
   readonly #inference: Inference;
   readonly #graph: Precedence;
@@ -22,11 +19,10 @@ export class RegisterOrder {
   /** By place in `versions`: versions of the key up to here end before `#over`, the rest begin after `#begins`. */
   readonly #over: Int32Array;
   readonly #begins: Int32Array;
-  /** Work space for one key, by place: bounds of the blocks, and places sorted by them. */
+  /** Work space for one key, by place: where the blocks begin, their versions, and places sorted by the beginning. */
   readonly #first: Int32Array;
-  readonly #last: Int32Array;
+  readonly #unsorted: Int32Array;
   readonly #byFirst: Int32Array;
-  readonly #byLast: Int32Array;
   /** Versions and transactions still to be followed up. */
   readonly #versions = new IntList(1024);
   readonly #isWaiting: Uint8Array;
@@ -39,7 +35,8 @@ export class RegisterOrder {
   /** Per version: may there be another one of the key whose order to it does not follow from bounds? */
   readonly #isOpen: Uint8Array;
   #choosing = false;
-  readonly #thorough: boolean;
+  readonly #always: boolean;
+  #thorough: boolean;
 
   /** `thorough`: apply the rule until it yields nothing new; else only direct contradictions are found. */
   constructor(inference: Inference, graph: Precedence, blocks: RegisterBlocks, thorough: boolean) {
@@ -47,13 +44,12 @@ export class RegisterOrder {
     this.#inference = inference;
     this.#graph = graph;
     this.#blocks = blocks;
-    this.#thorough = thorough;
+    this.#thorough = this.#always = thorough;
     this.#over = new Int32Array(blocks.versions.length);
     this.#begins = new Int32Array(blocks.versions.length);
     this.#first = new Int32Array(blocks.versions.length);
-    this.#last = new Int32Array(blocks.versions.length);
+    this.#unsorted = new Int32Array(blocks.versions.length);
     this.#byFirst = new Int32Array(blocks.versions.length);
-    this.#byLast = new Int32Array(blocks.versions.length);
     this.#isWaiting = new Uint8Array(f.length);
     this.#isSource = new Uint8Array(n);
     this.#isOpen = new Uint8Array(f.length);
@@ -64,7 +60,6 @@ export class RegisterOrder {
   /** Applies what is forced from the start. False: there is a contradiction, so no serial order exists. */
   begin(): boolean {
     const { versions } = this.#blocks;
-    this.#bound();
     if (!this.#thorough) return this.#settle();
     for (let k = 0; k < this.#inference.txns.keyNames.length; k++) this.#arrange(k);
     for (let p = versions.length - 1; p >= 0; p--) this.#wait(versions[p] as number);
@@ -76,6 +71,23 @@ export class RegisterOrder {
   arrange(): void {
     this.#choosing = true;
     for (let k = 0; k < this.#inference.txns.keyNames.length; k++) this.#arrange(k);
+  }
+
+  /**
+   * Applies what is forced about these versions, the last one first, and is thorough until `stopFollowing`. False: a
+   * contradiction.
+   */
+  followUp(versions: Int32Array): boolean {
+    this.#thorough = true;
+    for (const version of versions) {
+      this.#wait(version);
+      this.#ask(this.#blocks.writer(version));
+    }
+    return this.#settle();
+  }
+
+  stopFollowing(): void {
+    this.#thorough = this.#always;
   }
 
   /** Tries to put one version before another. Returns a mark for `undo`; undefined: it leads to a contradiction. */
@@ -99,63 +111,11 @@ export class RegisterOrder {
     this.#versions.n = this.#sources.n = 0;
   }
 
-  /** Tightens bounds by what follows from the order of whole blocks, without adding edges. */
-  #bound(): void {
-    for (let round = 0; round < ROUNDS; round++) {
-      this.#graph.moved.n = 0;
-      for (let k = 0; k < this.#inference.txns.keyNames.length; k++) this.#boundKey(k);
-      if (this.#graph.contradicted || this.#graph.moved.n === 0) break;
-    }
-    this.#graph.moved.n = 0;
-  }
-
-  #boundKey(k: number): void {
-    const blocks = this.#blocks;
-    const { versions, start } = blocks;
-    const [begin, end] = [start[k] as number, start[k + 1] as number];
-    if (end - begin < 2) return;
-    const [first, last, byFirst, byLast] = [this.#first, this.#last, this.#byFirst, this.#byLast];
-    for (let p = begin; p < end; p++) {
-      first[p] = blocks.first(versions[p] as number);
-      last[p] = blocks.last(versions[p] as number);
-    }
-    orderPlaces(byFirst, first, begin, end);
-    orderPlaces(byLast, last, begin, end);
-    // The writer of a version comes after the end of every block that begins before this version ends.
-    let [next, latest, second, of] = [begin, -1, -1, -1];
-    for (let p = begin; p < end; p++) {
-      const i = byLast[p] as number;
-      for (; next < end; next++) {
-        const j = byFirst[next] as number;
-        if ((first[j] as number) >= (last[i] as number)) break;
-        const bound = last[j] as number;
-        if (bound > latest) [second, latest, of] = [latest, bound, j];
-        else if (bound > second) second = bound;
-      }
-      this.#graph.raise(blocks.writer(versions[i] as number), of === i ? second : latest);
-    }
-    // All transactions of a block come before the writer of every block that ends after this one begins.
-    let [earliest, other] = [NEVER, NEVER];
-    next = end - 1;
-    for (let p = end - 1; p >= begin; p--) {
-      const i = byFirst[p] as number;
-      for (; next >= begin; next--) {
-        const j = byLast[next] as number;
-        if ((last[j] as number) <= (first[i] as number)) break;
-        const bound = first[j] as number;
-        if (bound < earliest) [other, earliest, of] = [earliest, bound, j];
-        else if (bound < other) other = bound;
-      }
-      blocks.lower(versions[i] as number, of === i ? other : earliest);
-    }
-  }
-
   /** Sorts the versions of a key by the beginning of their blocks. */
   #arrange(k: number): void {
     const { versions, start, place } = this.#blocks;
     const [begin, end] = [start[k] as number, start[k + 1] as number];
-    // `last` serves as a copy of the versions in their old order.
-    const [first, before, order] = [this.#first, this.#last, this.#byFirst];
+    const [first, before, order] = [this.#first, this.#unsorted, this.#byFirst];
     for (let p = begin; p < end; p++) {
       before[p] = versions[p] as number;
       first[p] = this.#blocks.first(versions[p] as number);

@@ -8,7 +8,7 @@ import { judge } from './judge.ts';
 import { judgeTxns } from './judge-transactions.ts';
 import { refutedModels } from './models.ts';
 import { NO_SERIAL_ORDER } from './no-serial-order.ts';
-import { serialOrder } from './serial-order.ts';
+import { quickOrder, serialOrder } from './serial-order.ts';
 import { LEVELS, type Level, corrupt, runStore } from './store.case.ts';
 import { bruteSerial } from './twin.case.ts';
 import { columnsOf } from './txns.ts';
@@ -101,4 +101,26 @@ test('of a store that shows old versions Elle finds nothing; a few transactions 
         ).toBe('no-serial-order: they have a serial order');
     }
   expect(shown).toBeGreaterThan(5);
+});
+
+test('a search that looks closer at once finds an order exactly where one that never does finds it', () => {
+  const met = { found: 0, none: 0 };
+  for (let i = 0; i < CASES; i++) {
+    const r = random(`closer/${i}`);
+    const shape = { txns: 20 + r.below(60), clients: 4 + r.below(8), keys: 2 + r.below(4) };
+    const more = { microsMax: 4, crashed: r.below(2) * 5, aborted: 2 };
+    const events = runStore(r, { kind: 'rw-register', level: 'serial', ...shape, ...more });
+    const txns = columnsOf(r.below(2) === 0 ? corrupt(r, events) : events, 'rw-register');
+    const { inference, found } = judge(txns);
+    if (refutedModels(found.keys()).has('strong-serializable')) continue;
+    const never = quickOrder(inference, { closer: Infinity, near: 0, givesUp: 1e5 });
+    const atOnce = quickOrder(inference, { closer: 1, near: 1 + r.below(4), givesUp: 1e5 });
+    if ('found' in atOnce) expect(verifySerialOrder(txns, atOnce.found), `${i}`).toBeUndefined();
+    if ('missing' in never && never.missing === 'unknown') continue;
+    const answer = 'found' in never ? 'found' : 'none';
+    expect('found' in atOnce ? 'found' : atOnce.missing, `case ${i}`).toBe(answer);
+    met[answer]++;
+  }
+  expect(met.found).toBeGreaterThan(CASES / 4);
+  expect(met.none).toBeGreaterThan(CASES / 40);
 });

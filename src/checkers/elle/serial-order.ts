@@ -7,7 +7,7 @@ import type { Inference } from './inference.ts';
 import { orderPlaces } from './order-places.ts';
 import { Precedence } from './precedence.ts';
 import { RegisterBlocks } from './register-blocks.ts';
-import { chooseOrder } from './register-choice.ts';
+import { type Patience, chooseOrder } from './register-choice.ts';
 import { RegisterOrder } from './register-order.ts';
 
 /**
@@ -18,8 +18,7 @@ export type SerialOrder =
   | { readonly found: Int32Array }
   | { readonly missing: 'none' | 'unknown'; readonly near: number };
 
-/** The thorough attempt takes back at most this many choices. */
-const TAKEN_BACK = 10_000;
+const PATIENCE: Patience = { closer: 100, near: 20, givesUp: 10_000 };
 
 /**
  * Finds a serial order; the edges must have no cycle. Linear for lists: their reads show all versions, so any order
@@ -34,7 +33,7 @@ export function serialOrder(
   if (inference.txns.kind === 'list-append') return { found: those(inference, walked) };
   const first = quick ?? quickOrder(inference);
   return 'missing' in first && first.missing === 'unknown'
-    ? chosenOrder(inference, { thorough: true, takenBackMax: TAKEN_BACK })
+    ? chosenOrder(inference, true, PATIENCE)
     : first;
 }
 
@@ -50,23 +49,18 @@ function those({ txns, happened }: Inference, order: Int32Array): Int32Array {
 }
 
 /**
- * Looks for an order of registers without following up what a choice forces, which is enough for most histories. If
- * it finds one, the edges have no cycle.
+ * Looks for an order of registers, and follows up what a choice forces only where it is stuck, which is enough for most
+ * histories. If it finds one, the edges have no cycle.
  */
-export function quickOrder(inference: Inference): SerialOrder {
-  return chosenOrder(inference, { thorough: false, takenBackMax: inference.txns.n });
+export function quickOrder(inference: Inference, patience = PATIENCE): SerialOrder {
+  return chosenOrder(inference, false, patience);
 }
 
-function chosenOrder(
-  inference: Inference,
-  { thorough, takenBackMax }: { thorough: boolean; takenBackMax: number },
-): SerialOrder {
+function chosenOrder(inference: Inference, thorough: boolean, patience: Patience): SerialOrder {
   const graph = new Precedence(inference);
   const blocks = new RegisterBlocks(inference, graph);
   const order = new RegisterOrder(inference, graph, blocks, thorough);
-  const chosen = order.begin()
-    ? chooseOrder(order, blocks, inference.txns.key, takenBackMax)
-    : 'none';
+  const chosen = order.begin() ? chooseOrder(order, blocks, inference.txns.key, patience) : 'none';
   const all = chosen === 'found' ? topological(graph) : undefined;
   return all === undefined
     ? {

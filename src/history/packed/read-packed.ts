@@ -205,7 +205,7 @@ export class Reading {
     if (txns === undefined) return packer.finish();
     const model = this.#options.model ?? header?.model;
     const columns = model === undefined || model === txns.columns.kind ? txns.finish() : undefined;
-    return columns && !(header === undefined && txnsMixText(columns))
+    return columns && !(header === undefined && txnsMixText(columns, txns.columns.isPlain))
       ? packer.finish(columns)
       : undefined;
   }
@@ -238,8 +238,8 @@ export class Reading {
 }
 
 /** Do texts stand for numbers in them? Then they are for the ordinary reader. */
-function txnsMixText(txns: Txns): boolean {
-  return mixesText(txns.keyNames) || mixesText([...valuesOf(txns)]);
+function txnsMixText(txns: Txns, isPlain: boolean): boolean {
+  return mixesText(txns.keyNames) || (!isPlain && mixesText([...valuesOf(txns)]));
 }
 
 /** Every text, and if there is one the numbers: most histories have numbers alone. */

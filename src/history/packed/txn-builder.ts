@@ -114,6 +114,11 @@ export class TxnBuilder {
     return id;
   }
 
+  /** Are all values nil or small natural numbers? */
+  get isPlain(): boolean {
+    return this.#values.size === 0;
+  }
+
   /** Number of a value, as `Values` has it. */
   valueId(value: Value): number {
     return this.#values.id(value);
