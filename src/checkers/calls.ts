@@ -4,7 +4,7 @@
  * Linearizability is local (Herlihy and Wing 1990): a history is linearizable if and only if the history of each key
  * is. Ranks number the events of one key; they replace times, so that no two events tie.
  */
-import type { Op, Outcome } from '../base/operation.ts';
+import type { Op, Outcome, Value } from '../base/operation.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { contradicts } from '../history/written.ts';
 
@@ -91,6 +91,14 @@ export function isOk({ end }: Call): boolean {
 /** Did the call surely not happen? */
 export function isFailed({ end }: Call): boolean {
   return end?.type === 'fail';
+}
+
+/** What stands for a value in maps and sets. */
+export type Id = number | string;
+
+/** Equal for equal values. Numbers stay numbers, which is fast. */
+export function idOf(value: Value | undefined): Id {
+  return Number.isFinite(value) ? (value as number) : `${JSON.stringify(value)}`;
 }
 
 /** An operation for use in a sentence, such as `append 4 (event 12)`. */

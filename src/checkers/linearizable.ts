@@ -28,6 +28,7 @@ import { measurePower } from './linearizability/power.ts';
 import { type Undecided, gaveUp, keyName } from './undecided.ts';
 import { verifyLinearization } from './linearizability/verify.ts';
 import type { Reached } from './linearizability/wgl.ts';
+import { inPlace } from './models/in-place.ts';
 import {
   builtInModel,
   isModelName,
@@ -176,9 +177,11 @@ class Judge {
   }
 
   #accept(key: KeyName, question: KeyQuestion, judged: KeyAnswer, order: ArrayLike<number>): void {
-    const { calls, model, verdictOnly } = question;
+    const { calls, kind, initial, model, verdictOnly } = question;
     if (verdictOnly !== true) {
-      const wrong = verifyLinearization(calls, order, model);
+      const quick = inPlace(kind, calls, initial);
+      const holds = quick !== undefined && verifyLinearization(calls, order, quick) === undefined;
+      const wrong = holds ? undefined : verifyLinearization(calls, order, model);
       if (wrong !== undefined) {
         const why = `The linearization of ${keyName(key)} does not hold: ${wrong}. This is a bug in the checker.`;
         this.#unknown(key, 'crashed-check', why);

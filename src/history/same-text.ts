@@ -99,7 +99,7 @@ export function numbersNote(events: number): string {
 /** Answers with a function that gives a value of a flag the form that it has in the history: `--init 0` where "0" is read. */
 export function asIn({ events }: History): (value: Value) => Value {
   const forms = new Map<Value, Value>();
-  eachPlain([...valuesOf(events)], (value) => forms.set(inUsualForm(value), value));
+  eachPlain(valuesOf(events), (value) => forms.set(inUsualForm(value), value));
   const formed = (value: Value): Value =>
     Array.isArray(value)
       ? (value as readonly Value[]).map(formed)
@@ -111,7 +111,7 @@ export function asIn({ events }: History): (value: Value) => Value {
 export function holds({ events }: History, text: string): boolean {
   let found = false;
   eachPlain(
-    [...valuesOf(events)],
+    valuesOf(events),
     (value) => (found ||= typeof value === 'string' && value.includes(text)),
   );
   return found;
@@ -126,9 +126,9 @@ function replaced(
   history: History,
   formOf: typeof usualForm,
 ): { readonly history: History; readonly changed: number } {
-  const values = twinsIn([...valuesOf(history.events)], formOf);
+  const values = twinsIn(valuesOf(history.events), formOf);
   const keys = twinsIn(
-    history.events.flatMap(({ key }) => key ?? []),
+    history.events.map(({ key }) => key ?? null),
     formOf,
   );
   if (values.size === 0 && keys.size === 0) return { history, changed: 0 };
@@ -154,10 +154,11 @@ function replaced(
   return { history: { ...history, events }, changed };
 }
 
-function* valuesOf(events: readonly HistoryEvent[]): Iterable<Value> {
-  for (const { value, result, observed } of events) {
-    yield value;
-    if (result !== undefined) yield result;
-    if (observed !== undefined) yield observed;
+function valuesOf(events: readonly HistoryEvent[]): Value[] {
+  const values = events.map(({ value }) => value);
+  for (const { result, observed } of events) {
+    if (result !== undefined) values.push(result);
+    if (observed !== undefined) values.push(observed);
   }
+  return values;
 }

@@ -15,8 +15,10 @@ import { type Item, type Items, emptyAfter, handToLost } from './queue-items.ts'
 export function judgeFifo(items: Items): Answer {
   const conflict = handOver(items) ?? overtaken(items.elements);
   if (conflict !== undefined) return { type: 'invalid', conflict };
-  const line = lineUp([...items.elements, ...items.empties]);
-  const order = line && weave(line);
+  const all = [...items.elements, ...items.empties];
+  const rows = all.reduce((n, { put, take }) => Math.max(n, put + 1, take + 1), 0);
+  const line = lineUp(all, rows);
+  const order = line && weave(line, rows);
   return order ? { type: 'valid', order } : notApplicable('the elements admit no simple order');
 }
 
@@ -65,62 +67,66 @@ function overtaken(elements: readonly Item[]): Conflict | undefined {
 }
 
 /** The items in an order that respects the rules above; undefined: there is none. */
-function lineUp(items: readonly Item[]): Item[] | undefined {
+function lineUp(items: readonly Item[], rows: number): Item[] | undefined {
   const putCall = new Sweep(items, (item) => item.putCall);
   const takeCall = new Sweep(items, (item) => item.takeCall);
   const putRets = sortedBy(items, (item) => item.putRet);
   const takeRets = sortedBy(items, (item) => item.takeRet);
-  const gone = new Set<Item>();
-  const once = new Set<Item>();
+  // By the row of the put: it is in line; how many of the two sweeps have passed it.
+  const [gone, passed] = [new Uint8Array(rows), new Uint8Array(rows)];
   const ready: Item[] = [];
-  let at = 0;
+  const pass = (item: Item): void => {
+    if ((passed[item.put] as number)++ === 1) ready.push(item);
+  };
   let [p, t] = [0, 0];
-  while (gone.size < items.length) {
-    while (p < putRets.length && gone.has(putRets[p] as Item)) p++;
-    while (t < takeRets.length && gone.has(takeRets[t] as Item)) t++;
-    const { putRet } = putRets[p] as Item;
-    const { takeRet } = takeRets[t] as Item;
-    for (const item of [...putCall.until(putRet), ...takeCall.until(takeRet)])
-      if (once.has(item)) ready.push(item);
-      else once.add(item);
-    const next = ready[at++];
+  for (let at = 0; at < items.length; at++) {
+    while (gone[(putRets[p] as Item).put] === 1) p++;
+    while (gone[(takeRets[t] as Item).put] === 1) t++;
+    putCall.until((putRets[p] as Item).putRet, pass);
+    takeCall.until((takeRets[t] as Item).takeRet, pass);
+    const next = ready[at];
     if (next === undefined) return undefined;
-    gone.add(next);
+    gone[next.put] = 1;
   }
   return ready;
 }
 
 /** Merges puts and takes, each in the order of the items, so that real time is kept; undefined: that is impossible. */
-function weave(line: readonly Item[]): number[] | undefined {
+function weave(line: readonly Item[], rows: number): number[] | undefined {
   const takes = line.filter(({ take }) => take !== -1);
-  const rets = line
-    .flatMap(({ put, putRet, take, takeRet }) => [
-      { row: put, ret: putRet },
-      ...(take === -1 || take === put ? [] : [{ row: take, ret: takeRet }]),
-    ])
-    .toSorted((x, y) => x.ret - y.ret);
-  const placed = new Set<number>();
-  let [p, t, r] = [0, 0, 0];
-  while (placed.size < rets.length) {
-    while (placed.has((rets[r] as { row: number }).row)) r++;
-    const before = (rets[r] as { ret: number }).ret;
+  const putRets = sortedBy(line, (item) => item.putRet);
+  const takeRets = sortedBy(takes, (item) => item.takeRet);
+  const placed = new Uint8Array(rows);
+  const order: number[] = [];
+  const place = (row: number): void => {
+    placed[row] = 1;
+    order.push(row);
+  };
+  let [p, t, putAt, takeAt] = [0, 0, 0, 0];
+  while (p < line.length || t < takes.length) {
+    while (placed[putRets[putAt]?.put ?? -1] === 1) putAt++;
+    while (placed[takeRets[takeAt]?.take ?? -1] === 1) takeAt++;
+    const before = Math.min(
+      putRets[putAt]?.putRet ?? Infinity,
+      takeRets[takeAt]?.takeRet ?? Infinity,
+    );
     const take = takes[t];
     const put = line[p];
-    if (take !== undefined && placed.has(take.put) && take.takeCall <= before) {
-      placed.add(take.take);
+    if (take !== undefined && placed[take.put] === 1 && take.takeCall <= before) {
+      place(take.take);
       t++;
     } else if (
       put !== undefined &&
       put.putCall <= before &&
       (put.put !== put.take || take === put)
     ) {
-      placed.add(put.put);
+      place(put.put);
       p++;
       // Such an item stands for a queue seen empty: it is put in and taken out at once.
       if (put.put === put.take) t++;
     } else return undefined;
   }
-  return [...placed];
+  return order;
 }
 
 function sortedBy(items: readonly Item[], rank: (item: Item) => number): Item[] {
@@ -128,7 +134,7 @@ function sortedBy(items: readonly Item[], rank: (item: Item) => number): Item[] 
   return items.toSorted((x, y) => (rank(x) === rank(y) ? 0 : rank(x) - rank(y)));
 }
 
-/** Returns each item once, as the limit for its rank grows. */
+/** Passes each item once, as the limit for its rank grows. */
 class Sweep {
   readonly #sorted: readonly Item[];
   readonly #rank: (item: Item) => number;
@@ -139,11 +145,11 @@ class Sweep {
     this.#rank = rank;
   }
 
-  *until(limit: number): Iterable<Item> {
+  until(limit: number, pass: (item: Item) => void): void {
     for (; this.#at < this.#sorted.length; this.#at++) {
       const next = this.#sorted[this.#at] as Item;
       if (this.#rank(next) > limit) return;
-      yield next;
+      pass(next);
     }
   }
 }

@@ -9,7 +9,7 @@
  */
 import type { Value } from '../../base/operation.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import { type Call, isFailed, isOk, isPut, isTake, isUnknown } from '../calls.ts';
+import { type Call, type Id, idOf, isFailed, isOk, isPut, isTake, isUnknown } from '../calls.ts';
 import type { ObjectKind } from '../models/models.ts';
 import { fromMiddle, middle, type Plant } from './plant.ts';
 
@@ -166,9 +166,9 @@ function exchangedReads(calls: readonly Call[]): Call[] | undefined {
 }
 
 /** The add of each element that was surely added, once, and never removed. */
-function onlyAdded(calls: readonly Call[]): ReadonlyMap<string, Call> {
-  const adds = new Map<string, Call>();
-  const unsure = new Set<string>();
+function onlyAdded(calls: readonly Call[]): ReadonlyMap<Id, Call> {
+  const adds = new Map<Id, Call>();
+  const unsure = new Set<Id>();
   for (const call of calls) {
     const { f } = call.invoke;
     if (isFailed(call) || !['add', 'append', 'remove'].includes(f)) continue;
@@ -199,17 +199,17 @@ function isListRead(call: Call): boolean {
   return call.invoke.f === 'read' && isOk(call) && Array.isArray(call.end?.value);
 }
 
-/** The element that an operation puts in or takes out, as text. */
-function elementOf(call: Call): string {
-  return JSON.stringify(isTake(call) ? call.end?.value : call.invoke.value);
+/** The element that an operation puts in or takes out. */
+function elementOf(call: Call): Id {
+  return idOf(isTake(call) ? call.end?.value : call.invoke.value);
 }
 
-function elementsOf(read: Call): string[] {
-  return listOf(read).map((e) => JSON.stringify(e));
+function elementsOf(read: Call): Id[] {
+  return listOf(read).map(idOf);
 }
 
-function without(read: Call, element: string): Value {
-  return listOf(read).filter((e) => JSON.stringify(e) !== element) as Value;
+function without(read: Call, element: Id): Value {
+  return listOf(read).filter((e) => idOf(e) !== element) as Value;
 }
 
 function listOf({ end }: Call): readonly Value[] {

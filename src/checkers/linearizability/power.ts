@@ -23,7 +23,7 @@ export interface Power {
 
 /** At most this many rows are judged again in all, so that the trial costs less than the check. */
 const ROWS_MAX = 500_000;
-/** Only this many operations of longer columns are used: if the beginning has no order, the whole has none. */
+/** Only this many operations of longer keys are used: if the beginning has no order, the whole has none. */
 const BEGINNING = 50_000;
 
 /** Plants each kind once into each key, the largest keys first, until `ROWS_MAX` is reached. */
@@ -83,7 +83,11 @@ function tryPlant(key: KeyAnswer, plant: Plant): boolean | undefined {
   }
   if (key.searched === undefined) return undefined;
   const { calls } = key.searched;
-  let caught = tryInCalls(key.searched, calls, plant);
+  let caught =
+    calls.length > BEGINNING
+      ? tryInCalls(key.searched, beginning(calls, BEGINNING), plant)
+      : undefined;
+  caught ??= tryInCalls(key.searched, calls, plant);
   // There may be too many operations of unknown outcome before it; at the beginning there are few.
   for (const length of BEGINNINGS)
     if (caught === undefined && calls.length > length)

@@ -11,7 +11,7 @@
  * fails too.
  */
 import { firstWhere } from '../../base/first-where.ts';
-import { type Call, NEVER, isPut, isTake, isUnknown } from '../calls.ts';
+import { type Call, NEVER, idOf, isPut, isTake, isUnknown } from '../calls.ts';
 import type { Conflict } from './conflict.ts';
 
 /** An element; or a dequeue that found nothing, treated as an element put in and taken out at one moment. */
@@ -47,7 +47,7 @@ export function queueItems(
 
 class Reader {
   readonly #calls: readonly Call[];
-  readonly #elements = new Map<string, Item>();
+  readonly #elements = new Map<number | string, Item>();
   readonly #looks: number[] = [];
   readonly #lost: { row: number; call: number }[] = [];
   readonly #empties: Item[] = [];
@@ -61,10 +61,16 @@ class Reader {
       const { invoke, end } = call;
       if (end?.type === 'fail') continue;
       if (isPut(call)) {
-        const name = JSON.stringify(invoke.value);
+        const name = idOf(invoke.value);
         if (this.#elements.has(name)) return 'an element is put in twice';
-        const out = { take: -1, takeCall: Infinity, takeRet: Infinity };
-        this.#elements.set(name, { put: row, putCall: call.call, putRet: call.ret, ...out });
+        this.#elements.set(name, {
+          put: row,
+          take: -1,
+          putCall: call.call,
+          putRet: call.ret,
+          takeCall: Infinity,
+          takeRet: Infinity,
+        });
       } else if (isUnknown(call)) this.#lost.push({ row, call: call.call });
       else if (end?.value === null) this.#looks.push(row);
     }
@@ -76,7 +82,7 @@ class Reader {
     for (const [row, each] of this.#calls.entries()) {
       const { end, call, ret } = each;
       if (!isTake(each) || end?.type !== 'ok' || end.value === null) continue;
-      const item = this.#elements.get(JSON.stringify(end.value));
+      const item = this.#elements.get(idOf(end.value));
       if (item === undefined) return { kind: 'phantom', op: row };
       if (item.take !== -1) return { kind: 'taken-twice', first: item.take, second: row };
       if (ret < item.putCall) return { kind: 'inverted', before: item.put, after: row, links: [] };

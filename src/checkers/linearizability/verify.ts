@@ -11,7 +11,7 @@ import type { Call } from '../calls.ts';
 export function verifyLinearization<S>(
   calls: readonly Call[],
   order: ArrayLike<number>,
-  model: Model<S>,
+  model: Pick<Model<S>, 'init' | 'step'>,
 ): string | undefined {
   const placed = new Uint8Array(calls.length);
   let state = model.init;
@@ -20,17 +20,17 @@ export function verifyLinearization<S>(
     const row = order[at] as number;
     const call = calls[row];
     if (call === undefined) return `there is no operation ${row}`;
-    const name = `${call.invoke.f} (event ${call.invoke.index})`;
-    if (placed[row] === 1) return `${name} stands there twice`;
+    if (placed[row] === 1) return `${named(call)} stands there twice`;
     placed[row] = 1;
     const { end } = call;
     if (end?.type === 'fail' && end.observed === undefined)
-      return `${name} failed, and stands there`;
+      return `${named(call)} failed, and stands there`;
     const returned = end === undefined || end.type === 'info' ? Infinity : call.ret;
-    if (returned < latestCall) return `${name} ended before something placed before it was called`;
+    if (returned < latestCall)
+      return `${named(call)} ended before something placed before it was called`;
     latestCall = Math.max(latestCall, call.call);
     const after = model.step(state, asked(call), became(call));
-    if (after === undefined) return `${name} could not have had its answer there`;
+    if (after === undefined) return `${named(call)} could not have had its answer there`;
     state = after;
   }
   const missing = calls.findIndex(
@@ -39,6 +39,10 @@ export function verifyLinearization<S>(
       (end?.type === 'ok' || (end?.type === 'fail' && end.observed !== undefined)),
   );
   return missing === -1 ? undefined : `operation ${missing} is missing`;
+}
+
+function named({ invoke }: Call): string {
+  return `${invoke.f} (event ${invoke.index})`;
 }
 
 function asked({ invoke }: Call): Op {

@@ -6,9 +6,8 @@
  * operation may have returned before one that stands earlier was called.
  */
 import type { Value } from '../../base/operation.ts';
-import { type Call, NEVER, isCertain, isUnknown } from '../calls.ts';
-import { isEmptyList } from '../models/append-list.ts';
-import { elementsOf } from '../models/set.ts';
+import { type Call, type Id, NEVER, idOf, isCertain, isUnknown } from '../calls.ts';
+import { asList, isEmptyList } from '../models/append-list.ts';
 import { type Answer, type Conflict, notApplicable } from './conflict.ts';
 
 /** Judges a set that begins empty, with a linearization. */
@@ -22,9 +21,9 @@ export function judgeWholeSet(calls: readonly Call[], initial: Value): Answer {
 class WholeSet {
   readonly #calls: readonly Call[];
   /** The reads, smallest first: their rows, and what they saw. */
-  readonly #reads: { readonly row: number; readonly saw: readonly string[] }[] = [];
+  readonly #reads: { readonly row: number; readonly saw: readonly Id[] }[] = [];
   /** Per element: the index of the first read that shows it. */
-  readonly #shown = new Map<string, number>();
+  readonly #shown = new Map<Id, number>();
 
   constructor(calls: readonly Call[]) {
     this.#calls = calls;
@@ -33,10 +32,10 @@ class WholeSet {
   judge(): Answer {
     const conflict = this.#readAll() ?? this.#nest();
     if (conflict !== undefined) return { type: 'invalid', conflict };
-    const adds = new Map<string, number>();
+    const adds = new Map<Id, number>();
     for (const [row, { invoke, end }] of this.#calls.entries()) {
       if (invoke.f !== 'add' || end?.type === 'fail') continue;
-      const name = JSON.stringify(invoke.value);
+      const name = idOf(invoke.value);
       if (adds.has(name)) return notApplicable('an element is added twice');
       adds.set(name, row);
     }
@@ -50,9 +49,9 @@ class WholeSet {
     for (const [row, call] of this.#calls.entries()) {
       if (call.invoke.f !== 'read' || !isCertain(call)) continue;
       const { end } = call;
-      const saw = elementsOf((end?.type === 'fail' ? end.observed : end?.value) ?? null);
+      const saw = asList((end?.type === 'fail' ? end.observed : end?.value) ?? null);
       if (saw === undefined) return { kind: 'no-place', op: row };
-      this.#reads.push({ row, saw });
+      this.#reads.push({ row, saw: [...new Set(saw.map(idOf))] });
     }
     this.#reads.sort(
       (x, y) => x.saw.length - y.saw.length || this.#call(x.row).call - this.#call(y.row).call,
@@ -72,7 +71,7 @@ class WholeSet {
   }
 
   /** Sorts operations by place, adds just before their read, and at one place by their calls. Then checks real time. */
-  #place(adds: ReadonlyMap<string, number>): Answer {
+  #place(adds: ReadonlyMap<Id, number>): Answer {
     const placed = this.#reads.map(({ row }, i) => ({ row, place: 2 * this.#sizeClass(i) + 1 }));
     for (const [name, row] of adds) {
       const read = this.#shown.get(name);

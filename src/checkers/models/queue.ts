@@ -13,7 +13,8 @@ import type { Model } from '../checker.ts';
  * completed: b behind a, where b was taken out before the dequeue of a was called.
  */
 export function queueModel(initial: Value, calls: readonly Call[] = []): Model<readonly string[]> {
-  const taken = takenOut(calls);
+  // Worked out for the first step: most queues are judged without one.
+  let known: { readonly taken: ReturnType<typeof takenOut> } | undefined;
   return {
     name: 'queue',
     init: startOf(initial),
@@ -21,6 +22,7 @@ export function queueModel(initial: Value, calls: readonly Call[] = []): Model<r
     traits: (_, result) => (result.type === 'ok' && result.value === null ? { pure: true } : {}),
     step(s, op, result) {
       if (op.f === 'enqueue') {
+        const { taken } = (known ??= { taken: takenOut(calls) });
         const element = JSON.stringify(op.value);
         const out = taken?.get(element)?.ret ?? Infinity;
         if (taken !== undefined && s.some((e) => out < (taken.get(e)?.call ?? Infinity)))

@@ -38,6 +38,7 @@ export function elementsOf(value: Value): string[] | undefined {
   return [...new Set((value as readonly Value[]).map((e) => JSON.stringify(e)))].toSorted();
 }
 
-function isTrue(answer: Value | undefined): boolean {
+/** Does the answer of a `contains` say yes? */
+export function isTrue(answer: Value | undefined): boolean {
   return answer === 1 || answer === 'true';
 }

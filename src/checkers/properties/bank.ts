@@ -7,9 +7,9 @@
  */
 import type { Value } from '../../base/operation.ts';
 import type { HistoryHeader } from '../../history/event.ts';
-import { type Call, isFailed, isOk, said } from '../calls.ts';
+import { type Call, idOf, isFailed, isOk, said } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';
-import { type Calls, type Property, anomalyOf, answering, cannotJudge, idOf } from './property.ts';
+import { type Calls, type Property, anomalyOf, answering, cannotJudge } from './property.ts';
 
 type Balances = ReadonlyMap<number | string, number>;
 
@@ -21,9 +21,14 @@ export const bank: Property = {
 
   judge(calls) {
     const reads = readsIn(calls);
-    const odd = reads.find((call) => balancesOf(call) === undefined);
-    if (odd !== undefined) return cannotJudge(`${said(odd)} did not answer with balances.`);
-    const anomalies = reads.flatMap((read) => wrongIn(calls, read, reads[0] as Call));
+    const anomalies: Anomaly[] = [];
+    let wanted: Wanted | undefined;
+    for (const read of reads) {
+      const held = balancesOf(read);
+      if (held === undefined) return cannotJudge(`${said(read)} did not answer with balances.`);
+      wanted ??= wantedBy(calls.header, held);
+      anomalies.push(...wrongIn(calls, [reads[0] as Call, read], held, wanted));
+    }
     const count = (type: string): number => anomalies.filter((a) => a.type === type).length;
     const transfers = calls.all.filter((call) => call.invoke.f === 'transfer' && !isFailed(call));
     const figures = {
@@ -71,20 +76,26 @@ function readsIn({ all }: Calls): Call[] {
   return all.filter((call) => call.invoke.f === 'read' && isOk(call));
 }
 
-/** What every read must show, by the header or by the first read. */
-function wantedBy(
-  { total, accounts }: HistoryHeader,
-  began: Balances,
-): { readonly total: number; readonly accounts: readonly (number | string)[] } {
+/** What every read must show. */
+interface Wanted {
+  readonly total: number;
+  readonly accounts: readonly (number | string)[];
+}
+
+/** By the header, or by the first read. */
+function wantedBy({ total, accounts }: HistoryHeader, began: Balances): Wanted {
   return {
     total: typeof total === 'number' ? total : sumOf(began),
     accounts: Array.isArray(accounts) ? accounts.map(idOf) : [...began.keys()],
   };
 }
 
-function wrongIn({ header }: Calls, read: Call, first: Call): Anomaly[] {
-  const [held, began] = [balancesOf(read) as Balances, balancesOf(first) as Balances];
-  const { total, accounts } = wantedBy(header, began);
+function wrongIn(
+  { header }: Calls,
+  [first, read]: readonly [Call, Call],
+  held: Balances,
+  { total, accounts }: Wanted,
+): Anomaly[] {
   const sum = sumOf(held);
   const at = (type: string, why: string, ...more: Call[]): Anomaly =>
     anomalyOf(type, `${said(read)} ${why}`, [...more, read], { total: sum });

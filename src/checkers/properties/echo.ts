@@ -1,8 +1,8 @@
 /** Whoever is asked answers with what was asked (Maelstrom's `echo`). No answer at all is a wrong one, too. */
 import type { Value } from '../../base/operation.ts';
-import { type Call, isOk, said } from '../calls.ts';
+import { type Call, idOf, isOk, said } from '../calls.ts';
 import { asList } from '../models/append-list.ts';
-import { type Property, answering, anomalyOf, cannotJudge, idOf } from './property.ts';
+import { type Property, answering, anomalyOf, cannotJudge } from './property.ts';
 
 export const echo: Property = {
   name: 'echo',

@@ -1,10 +1,10 @@
 /** Shared by the two checkers of sets: the elements that clients added, and reads of the whole set. */
 import type { Value } from '../../base/operation.ts';
 import { within } from '../../base/within.ts';
-import { type Call, byKey, isFailed, isOk, said } from '../calls.ts';
+import { type Call, byKey, idOf, isFailed, isOk, said } from '../calls.ts';
 import { asList } from '../models/append-list.ts';
 import type { Anomaly } from '../verdict.ts';
-import { type Calls, type Evidence, answering, idOf, keyAnomaly } from './property.ts';
+import { type Calls, type Evidence, answering, keyAnomaly } from './property.ts';
 
 /** One element of one set. */
 export interface Element {
@@ -80,7 +80,7 @@ export function strangers({ elements }: ReadSet, read: SetRead): Anomaly[] {
   for (const [id, times] of read.times) {
     const added = (elements.get(id)?.added ?? []).filter(({ call }) => call < read.call.ret);
     if (times <= added.length) continue;
-    const element = read.elements.find((e) => idOf(e) === id) as Value;
+    const element = (typeof id === 'number' ? id : JSON.parse(id)) as Value;
     const seen = `${said(read.call)} shows ${JSON.stringify(element)}`;
     const [type, why] =
       added.length === 0

@@ -7,9 +7,9 @@
  */
 import type { Value } from '../../base/operation.ts';
 import { within } from '../../base/within.ts';
-import { type Call, isFailed, isOk, said } from '../calls.ts';
+import { type Call, idOf, isFailed, isOk, said } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';
-import { type Calls, type Property, anomalyOf, answering, cannotJudge, idOf } from './property.ts';
+import { type Calls, type Property, anomalyOf, answering, cannotJudge } from './property.ts';
 
 type Key = number | string;
 type Micro = readonly [f: string, key: Value, value: Value];

@@ -58,11 +58,6 @@ export interface Evidence {
   readonly last: Call;
 }
 
-/** Equal for equal values. Numbers stay numbers, which is fast. */
-export function idOf(value: Value | undefined): number | string {
-  return Number.isFinite(value) ? (value as number) : `${JSON.stringify(value)}`;
-}
-
 /** The anomaly that these calls show, the most telling one last. `key`: the only key that it concerns. */
 export function anomalyOf(
   type: string,

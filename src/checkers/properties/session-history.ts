@@ -7,8 +7,8 @@
  */
 import type { Value } from '../../base/operation.ts';
 import { within } from '../../base/within.ts';
-import { type Call, type KeyName, byKey, isOk, isUnknown, said } from '../calls.ts';
-import { type Calls, idOf } from './property.ts';
+import { type Call, type KeyName, byKey, idOf, isOk, isUnknown, said } from '../calls.ts';
+import type { Calls } from './property.ts';
 
 export interface Write {
   /** Number of the write among all writes, from 0. */

@@ -8,7 +8,7 @@
 import type { Value } from '../../base/operation.ts';
 import { within } from '../../base/within.ts';
 import { quantile } from './quantile.ts';
-import { type Call, isOk, said } from '../calls.ts';
+import { type Call, idOf, isOk, said } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';
 import {
   type Element,
@@ -25,7 +25,6 @@ import {
   type Finding,
   type Property,
   cannotJudge,
-  idOf,
   keyAnomaly,
 } from './property.ts';
 

@@ -8,9 +8,9 @@
  */
 import type { Value } from '../../base/operation.ts';
 import { within } from '../../base/within.ts';
-import { type Call, byKey, isFailed, isOk, said } from '../calls.ts';
+import { type Call, byKey, idOf, isFailed, isOk, said } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';
-import { type Property, answering, cannotJudge, idOf, keyAnomaly } from './property.ts';
+import { type Property, answering, cannotJudge, keyAnomaly } from './property.ts';
 
 export const totalQueue: Property = {
   name: 'total-queue',

@@ -2,10 +2,11 @@
  * Identifiers that must never be given out twice (Jepsen's `unique-ids`): the answers of `generate`, or those of
  * `add` with a positive number on one key.
  */
-import { type Call, isOk, said } from '../calls.ts';
+import { within } from '../../base/within.ts';
+import { type Call, type Id, type KeyName, idOf, isOk, said } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';
 import type { Value } from '../../base/operation.ts';
-import { type Calls, type Property, answering, cannotJudge, idOf, keyAnomaly } from './property.ts';
+import { type Calls, type Property, answering, cannotJudge, keyAnomaly } from './property.ts';
 
 interface Given {
   readonly call: Call;
@@ -24,14 +25,15 @@ export const uniqueIds: Property = {
         `${said(odd)} neither generates an identifier nor adds a positive number.`,
       );
     const given = givenOut(calls);
-    const first = new Map<string, Given>();
+    const first = new Map<KeyName, Map<Id, Given>>();
     const anomalies: Anomaly[] = [];
     for (const one of given) {
-      const before = first.get(nameOf(one));
-      if (before === undefined) first.set(nameOf(one), one);
+      const ofKey = within(first, one.call.invoke.key, () => new Map<Id, Given>());
+      const before = ofKey.get(idOf(one.id));
+      if (before === undefined) ofKey.set(idOf(one.id), one);
       else anomalies.push(twice(before, one));
     }
-    const keys = new Set(given.map(({ call }) => call.invoke.key)).size;
+    const keys = first.size;
     const figures = {
       attempted: calls.all.filter(({ invoke }) => invoke.f !== 'read').length,
       acknowledged: given.length,
@@ -67,10 +69,9 @@ function fits({ invoke: { f, value } }: Call): boolean {
 }
 
 function givenOut({ all }: Calls): Given[] {
-  return all.flatMap((call) => {
-    const id = idIn(call);
-    return id === undefined ? [] : [{ call, id }];
-  });
+  return all
+    .map((call) => ({ call, id: idIn(call) }))
+    .filter((one): one is Given => one.id !== undefined);
 }
 
 /** The identifier that a call was answered with; undefined: none. */
@@ -79,10 +80,6 @@ function idIn(call: Call): Value | undefined {
   const { value, result } = call.end as NonNullable<Call['end']>;
   if (call.invoke.f === 'add') return result;
   return call.invoke.f === 'generate' ? (result ?? value) : undefined;
-}
-
-function nameOf({ call, id }: Given): string {
-  return `${JSON.stringify(call.invoke.key)} ${typeof idOf(id)} ${idOf(id)}`;
 }
 
 function twice(a: Given, b: Given): Anomaly {

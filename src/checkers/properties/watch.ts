@@ -8,9 +8,9 @@
  * changes from there on, `[revision, key, value]`, with bookmarks `[revision]` between them.
  */
 import type { Value } from '../../base/operation.ts';
-import { type Call, isFailed, isOk, said } from '../calls.ts';
+import { type Call, idOf, isFailed, isOk, said } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';
-import { type Calls, type Property, anomalyOf, answering, idOf } from './property.ts';
+import { type Calls, type Property, anomalyOf, answering } from './property.ts';
 
 type Change = readonly [revision: number, key: Value, value: Value];
 type Bookmark = readonly [revision: number];

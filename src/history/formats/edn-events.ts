@@ -19,6 +19,11 @@ export class EdnEvents {
   /** The history stands in a map, or in a piece of a program: `(def h (h/history […]))`. */
   #hasMore = false;
 
+  /** Do events stand in the file itself? */
+  get #isFlat(): boolean {
+    return !this.#hasMore && this.#fields.count > 0;
+  }
+
   constructor(fields: NamedFields) {
     this.#fields = fields;
   }
@@ -43,7 +48,7 @@ export class EdnEvents {
         this.#hasMore ||= c === '(' && /[a-z]/.test(reader.peek());
         continue;
       }
-      if (c === '{' && this.#isAround(reader, all)) continue;
+      if (c === '{' && !this.#isFlat && this.#isAround(reader, all)) continue;
       if (c === '}' && this.#hasMore) {
         reader.at++;
         continue;

@@ -53,15 +53,10 @@ const CHARACTERS: Readonly<Record<string, string>> = {
 };
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r', b: '\b', f: '\f' };
 
-/** Numbers of so many digits are exact in a small integer. */
-const SMALL_DIGITS = 9;
-/** Keywords of most events, by their length. */
-const WORDS: string[][] = [];
-for (const word of [
-  ...['process', 'type', 'f', 'value', 'time', 'index', 'error'],
-  ...['invoke', 'ok', 'fail', 'info', 'read', 'write', 'cas', 'txn', 'append', 'r', 'w'],
-])
-  (WORDS[word.length] ??= []).push(word);
+/** Numbers of so many digits are exact. */
+const EXACT_DIGITS = 15;
+/** Keywords that were met, by a hash of their letters: a history has few, and needs no new text for each. */
+const KEYWORDS = Array.from({ length: 1024 }, () => '');
 
 /** Reads the forms of a text one after the other. */
 export class EdnReader {
@@ -137,24 +132,25 @@ export class EdnReader {
     }
   }
 
-  /** A word, number or keyword; those of every event without a piece of text for each. */
+  /** A word, number or keyword. */
   #atom(): Edn {
     const text = this.#text;
     const start = this.at;
-    this.#skipToken();
-    const end = this.at;
-    const c = text.charCodeAt(start);
-    if (c === 0x3a)
-      for (const word of WORDS[end - start - 1] ?? [])
-        if (text.startsWith(word, start + 1)) return word;
-    if (end - start > SMALL_DIGITS) return atom(text.slice(start, end));
-    let number = 0;
-    for (let i = start; i < end; i++) {
-      const digit = text.charCodeAt(i) - 0x30;
-      if (!(digit >= 0 && digit <= 9)) return atom(text.slice(start, end));
-      number = number * 10 + digit;
+    let [end, number, hash] = [start, 0, 0];
+    for (; end < text.length; end++) {
+      const c = text.charCodeAt(end);
+      if (c < 128 && DELIMITER[c] === 1) break;
+      number = c >= 0x30 && c <= 0x39 ? number * 10 + c - 0x30 : Number.NaN;
+      hash = (hash * 31 + c) & (KEYWORDS.length - 1);
     }
-    return number;
+    this.at = end;
+    if (number >= 0 && end - start <= EXACT_DIGITS) return number;
+    if (text.charCodeAt(start) !== 0x3a || text.charCodeAt(start + 1) === 0x3a)
+      return atom(text.slice(start, end));
+    const known = KEYWORDS[hash] as string;
+    if (known.length === end - start - 1 && text.startsWith(known, start + 1)) return known;
+    // As the name of a field it is a text of its own, and keeps no block of the file alive.
+    return (KEYWORDS[hash] = Object.keys({ [text.slice(start + 1, end)]: 0 })[0] as string);
   }
 
   #list(close: string, depth: number): readonly Edn[] {
@@ -299,5 +295,5 @@ function pairsOf({ items }: EdnMap): Value {
 export function pairsByName<Pair extends readonly [unknown, unknown]>(
   pairs: readonly Pair[],
 ): readonly Pair[] {
-  return pairs.toSorted(([a], [b]) => (String(a) < String(b) ? -1 : 1));
+  return pairs.toSorted((a, b) => (String(a[0]) < String(b[0]) ? -1 : 1));
 }

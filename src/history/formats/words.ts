@@ -31,7 +31,7 @@ const AROUND = /^:|^\w+(?:\.|::)(?=\w+$)|^(?!not)\w+_(?=ok$)/i;
 /** What kind of event it is, by any of its words; undefined: it is none. */
 export function typeOf(word: unknown): EventType | undefined {
   if (typeof word !== 'string') return undefined;
-  return TYPE_OF.get(word.trim().replace(AROUND, '').toLowerCase());
+  return TYPE_OF.get(word) ?? TYPE_OF.get(word.trim().replace(AROUND, '').toLowerCase());
 }
 
 /** Names of operations that every model means alike. */

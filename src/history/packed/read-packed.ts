@@ -176,11 +176,11 @@ export class Reading {
     const packer = this.#reader?.packer;
     if (parts === undefined || packer === undefined) return;
     const { room = ROOM, knows } = parts;
+    this.#refused = this.#reader?.txns === undefined && !packer.words.every(knows);
+    if (this.#refused) return;
     const load = packer.size + KEY_WEIGHT * packer.keys.length;
     if (this.groups === undefined ? load < room : packer.size < 2 * this.#open + KEPT * room)
       return;
-    this.#refused = !packer.words.every(knows);
-    if (this.#refused) return;
     this.groups ??= new KeyGroups(((load / room) * PARTS) / share);
     packer.putAway(this.groups);
     this.#open = packer.size;

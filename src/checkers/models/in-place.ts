@@ -1,0 +1,100 @@
+/**
+ * Collections whose steps change the state itself. A search cannot use them, since it goes back to earlier states. One
+ * order can be replayed with them, at a cost that does not grow with what the collection holds.
+ */
+import type { Value } from '../../base/operation.ts';
+import { type Call, type Id, idOf, isOk, isTake } from '../calls.ts';
+import type { Model } from '../checker.ts';
+import { asList, isEmptyList } from './append-list.ts';
+import type { ObjectKind } from './models.ts';
+import { isTrue } from './set.ts';
+
+/** Good for one replay. */
+export type InPlace<S = unknown> = Pick<Model<S>, 'init' | 'step'>;
+
+/** An empty collection of that kind; undefined: it is of another kind, or does not begin empty. */
+export function inPlace(
+  kind: ObjectKind | undefined,
+  calls: readonly Call[],
+  initial: Value,
+): InPlace | undefined {
+  if (!isEmptyList(initial)) return undefined;
+  if (kind === 'set') return set();
+  if (kind === 'list') return list();
+  if (kind === 'queue') return queue();
+  return kind === 'bag' ? bag(calls) : undefined;
+}
+
+function set(): InPlace<Set<Id>> {
+  return {
+    init: new Set(),
+    step(s, { f, value }, result) {
+      if (f === 'add') return s.add(idOf(value));
+      if (f === 'remove') s.delete(idOf(value));
+      if (f === 'remove' || result.type !== 'ok') return s;
+      if (f === 'contains') return s.has(idOf(value)) === isTrue(result.result) ? s : undefined;
+      const saw = asList(result.value)?.map(idOf);
+      return saw?.every((id) => s.has(id)) && new Set(saw).size === s.size ? s : undefined;
+    },
+  };
+}
+
+function list(): InPlace<Id[]> {
+  return {
+    init: [],
+    step(s, { f, value }, result) {
+      if (f === 'append') {
+        const length = s.push(idOf(value));
+        const told = result.type === 'ok' ? result.result : undefined;
+        return told === undefined || told === length ? s : undefined;
+      }
+      if (result.type === 'info') return s;
+      const saw = asList(result.type === 'ok' ? result.value : (result.observed ?? null));
+      return saw?.length === s.length && saw.every((x, i) => idOf(x) === s[i]) ? s : undefined;
+    },
+  };
+}
+
+/** State: all that was ever put in, and how many of these are out again. */
+function queue(): InPlace<{ readonly all: Id[]; out: number }> {
+  return {
+    init: { all: [], out: 0 },
+    step(s, { f, value }, result) {
+      const isEmpty = s.out === s.all.length;
+      if (f === 'enqueue') s.all.push(idOf(value));
+      else if (result.type !== 'ok') s.out += isEmpty ? 0 : 1;
+      else if (result.value === null) return isEmpty ? s : undefined;
+      else if (s.all[s.out++] !== idOf(result.value)) return undefined;
+      return s;
+    },
+  };
+}
+
+/**
+ * State: how often each element is inside that somebody is known to have taken, and how many others are. A dequeue of
+ * unknown outcome takes one of the others. Where an element is put in twice that may be the wrong guess.
+ */
+function bag(calls: readonly Call[]): InPlace<{ readonly held: Map<Id, number>; others: number }> {
+  const takes = calls.filter((call) => isTake(call) && isOk(call));
+  const taken = new Set(takes.map(({ end }) => idOf(end?.value)));
+  return {
+    init: { held: new Map(), others: 0 },
+    step(s, { f, value }, result) {
+      const { held } = s;
+      if (f === 'enqueue') {
+        const id = idOf(value);
+        if (taken.has(id)) held.set(id, (held.get(id) ?? 0) + 1);
+        else s.others++;
+        return s;
+      }
+      if (result.type === 'info' && s.others > 0) s.others--;
+      if (result.type !== 'ok') return s;
+      if (result.value === null) return held.size + s.others === 0 ? s : undefined;
+      const id = idOf(result.value);
+      const times = held.get(id) ?? 0;
+      if (times > 1) held.set(id, times - 1);
+      else held.delete(id);
+      return times > 0 ? s : undefined;
+    },
+  };
+}
