@@ -148,6 +148,11 @@ function shownAs(kind: ObjectKind): (state: unknown) => string {
       return (state) => elements(state as Iterable<string>);
     case 'stack':
       return (state) => elements(elementsOfStack(state as Stack));
+    case 'multi-register':
+      return (state) => {
+        const held = [...(state as ReadonlyMap<string, Value>)];
+        return shown(new Map(held.map(([name, value]) => [JSON.parse(name), value])));
+      };
     case 'bag':
       return (state) =>
         cut(

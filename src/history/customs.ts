@@ -51,7 +51,8 @@ export class Customs {
       json['value'] = json['value'].map(([f, ...rest]) => [MICROS[f as string], ...rest]);
       // Jepsen's transactions may bear any name.
       if (PLAIN.has(json['f'])) json['f'] = 'txn';
-    }
+    } else if (json['f'] === undefined && json['type'] === 'invoke' && isTriples(json['value']))
+      json['f'] = 'txn';
     if (json['type'] === 'fail' && saysTimedOut(error)) {
       if (this.#timedOutIs === 'unknown') json['type'] = 'info';
       if (json['f'] !== 'read') this.#timedOut++;
@@ -147,6 +148,11 @@ export function isMicros(value: unknown): value is readonly (readonly Value[])[]
   );
 }
 
+/** May they be micro-operations of other names? */
+function isTriples(value: unknown): boolean {
+  return Array.isArray(value) && value.every((micro) => Array.isArray(micro) && micro.length === 3);
+}
+
 /** Fields that other languages may write as text, like every number. */
 const NUMBERS = ['process', 'time', 'index'] as const;
 
@@ -177,13 +183,13 @@ export function withCasPair(event: Record<string, unknown>): Record<string, unkn
   if (typeof value !== 'object' || value === null || !/^(?:cas|compare)/i.test(String(f)))
     return event;
   const [key, inner] = Array.isArray(value) && value.length === 2 ? (value as unknown[]) : [];
-  const [alone, behindKey] = [named(value), named(inner)];
+  const [alone, behindKey] = [casPair(value), casPair(inner)];
   const pair = alone ?? (behindKey && [key, behindKey]);
   return pair === undefined ? event : { ...event, value: pair };
 }
 
-/** Maps are lists of pairs where they come from EDN. */
-function named(x: unknown): readonly [unknown, unknown] | undefined {
+/** Old and new value by their names. Maps are lists of pairs where they come from EDN. */
+export function casPair(x: unknown): readonly [unknown, unknown] | undefined {
   if (typeof x !== 'object' || x === null) return undefined;
   const entries = (Array.isArray(x) ? x : Object.entries(x)) as [unknown, unknown][];
   const of = (names: RegExp): [unknown, unknown] | undefined =>

@@ -5,16 +5,17 @@
 import { plural } from '../base/figures.ts';
 import type { Value } from '../base/operation.ts';
 import { UserError } from '../base/user-error.ts';
-import { Customs } from './customs.ts';
+import { Customs, type Held } from './customs.ts';
 import type { FinalSample, History, HistoryEvent, HistoryHeader, NemesisEvent } from './event.ts';
 import { told } from './foreign-faults.ts';
 import { jsonRecord, parseRecord } from './formats/json-events.ts';
 import type { RecordSink } from './formats/record-sink.ts';
 import { isObject } from './formats/unfolded.ts';
+import { isOperation } from './formats/words.ts';
 import { withCustomaryCheck } from './customary-checks.ts';
 import { asAsked } from './same-text.ts';
 import type { TimedOut } from './timed-out.ts';
-import { addsVersion, contradicts } from './written.ts';
+import { addsVersion, contradicts, outcomeIn } from './written.ts';
 
 export interface ReadHistory {
   readonly history: History;
@@ -61,6 +62,8 @@ export class HistoryParser implements RecordSink {
   /** Drains whose dequeues were recorded one by one, and those who do them. */
   readonly #drains = new Set<HistoryEvent>();
   readonly #draining = new Set<number | string>();
+  /** The first of each name, of events that may be remarks. */
+  readonly #remarks = new Map<string, Held>();
   #header: HistoryHeader | undefined;
   /** The line at hand. */
   #text = '';
@@ -121,6 +124,7 @@ export class HistoryParser implements RecordSink {
     }
     for (const note of this.#customs.notes()) this.note(note);
     if (this.#lifted > 0) this.note(liftedNote(this.#lifted));
+    this.#settleRemarks();
     const headed = this.#header !== undefined;
     if (!headed && this.#events.length > 0 && !this.#foreign)
       this.note('no header line; model and initial value come from the flags');
@@ -230,12 +234,30 @@ export class HistoryParser implements RecordSink {
     )
       this.#refuse(`"process" is ${show(process)}; expected a number, "nemesis" or "final".`);
     this.#values(json);
+    if (type === 'info' && this.#isRemark(json)) return;
     if (type === 'invoke') this.#invoke(json, process as number | string);
     else if (json['f'] === 'drain' && this.#draining.delete(process as number | string)) return;
     else if (type === 'ok' || type === 'fail' || type === 'info')
       this.#complete(json, process as number | string);
     else this.#refuse(`"type" is ${show(type)}; expected "invoke", "ok", "fail" or "info".`);
     this.#events.push(json as unknown as HistoryEvent);
+  }
+
+  /** Does a client of another tool only say something, between its operations? */
+  #isRemark(json: Json): boolean {
+    const { process, f } = json;
+    if (!this.#foreign || this.#open.has(process as number | string)) return false;
+    if (typeof f !== 'string' || isOperation(f)) return false;
+    if (!this.#remarks.has(f)) this.#remarks.set(f, { json, text: this.#text, line: this.#number });
+    return true;
+  }
+
+  /** They are none if anybody invoked an operation of that name. */
+  #settleRemarks(): void {
+    for (const [name, { json, text, line }] of this.#remarks) {
+      if (this.#events.some(({ f }) => f === name)) this.refuse(noneOpen(json), text, line);
+      this.note(`events "${name}" belong to no operation and were left out`);
+    }
   }
 
   #values(json: Json): void {
@@ -279,7 +301,10 @@ export class HistoryParser implements RecordSink {
     const [asked, said] = [open.value, json['value'] as Value];
     const versioned = this.#foreign && addsVersion(open.f, asked, said);
     if (json['type'] === 'ok' && !versioned && contradicts(open.f, asked, said)) {
-      const meant = this.#header === undefined ? asAsked(open.f, asked, said) : undefined;
+      const isOpen = this.#header === undefined;
+      const told = isOpen ? outcomeIn(open.f, asked, said) : undefined;
+      const meant = told !== undefined ? asked : isOpen ? asAsked(open.f, asked, said) : undefined;
+      json['type'] = told ?? 'ok';
       if (meant === undefined)
         this.#refuse(
           `an "ok" of "${open.f}" with ${show(said)}, but process ${process} asked for ${show(asked)} on line ${line}; what is written is the same in both.`,

@@ -9,14 +9,15 @@ import { isValue } from './history-parser.ts';
 /** Without capitals and marks between words. */
 const MEANT: Readonly<Record<string, string>> = {
   ...{ r: 'read', get: 'read', load: 'read', fetch: 'read', select: 'read' },
+  ...{ finalread: 'read', readall: 'read' },
   ...{ w: 'write', set: 'write', put: 'write', post: 'write', update: 'write', store: 'write' },
   ...{ del: 'delete', lock: 'acquire', trylock: 'acquire', unlock: 'release' },
   ...{ compareandset: 'cas', compareandswap: 'cas', compareexchange: 'cas' },
   ...{ getandset: 'getset', swap: 'getset', exchange: 'getset' },
   ...{ offer: 'enqueue', enq: 'enqueue', poll: 'dequeue', deq: 'dequeue' },
 };
-/** `Op.WRITE`, as Python prints what it enumerates. */
-const KIND = /^\w*(?:op|type|kind|action|command|method)(?:\.|::)/;
+/** `Op.WRITE`, as Python prints what it enumerates; `db/write`, a keyword with its namespace. */
+const KIND = /^\w*(?:op|type|kind|action|command|method)(?:\.|::)|^[\w.-]+\//;
 /** Asked with nothing, whatever a program prints beside the question. */
 const ASKING = new Set(['read', 'dequeue']);
 

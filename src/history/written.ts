@@ -31,6 +31,18 @@ export function contradicts(f: string, asked: Value, said: Value): boolean {
 }
 
 /**
+ * What became of it, where a success tells that in the place of what was written: `:ok`, `true`; `false` of a cas.
+ * Undefined: it tells something else, or such words are what is written.
+ */
+export function outcomeIn(f: string, asked: Value, said: Value): 'ok' | 'fail' | undefined {
+  const isWord = (value: Value): value is string =>
+    typeof value === 'string' && /^(?:ok|true|false)$/i.test(value);
+  if (f === 'txn' || !isWord(said) || isWord(asked)) return undefined;
+  if (said.toLowerCase() !== 'false') return 'ok';
+  return f === 'cas' ? 'fail' : undefined;
+}
+
+/**
  * Does a success only add the version of what was asked to be written, which nobody knows when he asks? `[nil 3]` becomes
  * `[1 3]`; but `[nil 3]` of a cas replaces nil.
  */
@@ -63,9 +75,13 @@ function sameMicros(asked: readonly Value[], said: readonly Value[]): boolean {
     asked.every((each, i) => {
       const [f, key, value] = parts(each);
       const [otherF, otherKey, other] = parts(said[i] as Value);
-      return f === otherF && agrees(key, otherKey) && (f === 'r' || agrees(value, other));
+      return f === otherF && agrees(key, otherKey) && (isRead(f) || agrees(value, other));
     })
   );
+}
+
+function isRead(f: Value): boolean {
+  return f === 'r' || (typeof f === 'string' && /^(?:r|read|get)$/i.test(f));
 }
 
 function parts(micro: Value): readonly [Value, Value, Value] {

@@ -5,13 +5,14 @@ import { UserError } from '../base/user-error.ts';
 import { wrap } from '../base/wrap.ts';
 import { CHECKER_NAMES } from '../checkers/check-names.ts';
 import { MODEL_NAMES as CONSISTENCY_MODELS, refusal } from '../checkers/elle/models.ts';
-import { isModelName } from '../checkers/models/models.ts';
+import { MODEL_NAMES, isModelName } from '../checkers/models/models.ts';
 import type { KeyAssumption } from '../checkers/elle/version-order.ts';
 import type { Algorithm } from '../checkers/linearizability/judge-key.ts';
 import { patternsOf } from '../run/check/log-patterns.ts';
 import { isPath } from '../run/plan/user-modules.ts';
 import { isValue } from '../history/history-parser.ts';
 import type { Initials } from '../history/initial-writes.ts';
+import { TXN_KINDS } from '../history/packed/txns.ts';
 import type { CheckJob } from '../run/check/checked.ts';
 import { COLUMNS } from './text.ts';
 
@@ -92,21 +93,29 @@ export function initialValues(text: string | undefined): Initials | undefined {
     : undefined;
 }
 
-/** Names that elle-cli and Knossos have for models of ours. */
+/** Names that elle-cli and Knossos have for models of ours, without hyphens. */
 const OTHERS: ReadonlyMap<string, string> = new Map([
-  ['fifo-queue', 'queue'],
-  ['elle-list-append', 'list-append'],
-  ['elle-rw-register', 'rw-register'],
+  ['fifoqueue', 'queue'],
+  ['comments', 'set'],
 ]);
+
+/** Our name of a model or check that is spelled as others do: `knossos-cas-register`, `CASRegister`. */
+function ourName(typed: string): string {
+  const bare = (name: string): string => name.toLowerCase().replaceAll(/[-_]/g, '');
+  const meant = bare(typed.replace(/^(?::|elle-|knossos-|jepsen-)/, ''));
+  const ours = [...MODEL_NAMES, ...TXN_KINDS, ...CHECKER_NAMES];
+  return OTHERS.get(meant) ?? ours.find((name) => bare(name) === meant) ?? typed;
+}
 
 /** The flags `--model` and `--checker`: elle-cli calls checks models, too. */
 export function modelAndCheckers(
-  model: string | undefined,
+  typed: string | undefined,
   checkers: readonly string[] | undefined,
 ): { readonly model: string | undefined; readonly checkers: readonly string[] | undefined } {
+  const model = typed && ourName(typed);
   const isCheck = model !== undefined && !isModelName(model) && CHECKER_NAMES.includes(model);
   if (isCheck && checkers === undefined) return { model: undefined, checkers: [model] };
-  return { model: OTHERS.get(model ?? '') ?? model, checkers };
+  return { model, checkers };
 }
 
 /** Users' files among the names of checks. */

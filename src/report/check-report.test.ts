@@ -354,6 +354,10 @@ test.each([
   ['bank', undefined, ['bank']],
   ['set', 'set', undefined],
   ['fifo-queue', 'queue', undefined],
+  ['knossos-cas-register', 'cas-register', undefined],
+  ['CASRegister', 'cas-register', undefined],
+  ['jepsen-set-full', undefined, ['set-full']],
+  ['./Register', './Register', undefined],
 ])('--model %s, as elle-cli and Knossos have it', (given, model, checkers) => {
   expect(modelAndCheckers(given, undefined)).toEqual({ model, checkers });
 });

@@ -4,14 +4,11 @@ import { checksOf } from '../checkers/check-names.ts';
 import { inferModel } from '../checkers/models/infer.ts';
 import { shellWord } from '../base/shell-word.ts';
 import { UserError } from '../base/user-error.ts';
+import { type Meant, asMeant } from '../history/as-meant.ts';
 import type { History, HistoryEvent } from '../history/event.ts';
 import { columnMap } from '../history/formats/fields.ts';
 import { type WrittenFormat, writtenHistory } from '../history/formats/write-history.ts';
-import type { ReadHistory } from '../history/history-parser.ts';
-import { splitKeys, withoutVersions } from '../history/independent.ts';
-import { withAnswers } from '../history/known-names.ts';
 import { readHistory } from '../history/read.ts';
-import { inOneForm } from '../history/same-text.ts';
 import { locate } from '../history/store.ts';
 import { writeWhole } from '../history/write-whole.ts';
 import { inPlainWords } from '../run/check/check-events.ts';
@@ -49,22 +46,17 @@ export async function convertHistory(
   const read = await readHistory(located.history, {
     map: map === undefined ? undefined : columnMap(map),
   });
-  const answered = read.headed ? undefined : withAnswers(read.history);
-  const { history: apart } = splitKeys(
-    answered?.history ?? read.history,
-    read.headed ? 'no' : 'auto',
-  );
-  const split = read.headed ? apart : asJudged(apart, read);
+  const meant = read.headed ? undefined : asMeant(read);
+  const split = meant === undefined ? read.history : asJudged(meant);
   await writeWhole(out, writtenHistory(split, format));
-  const notes = format === 'jsonl' ? read.notes : [...read.notes, ...lostIn(out, split, read)];
+  const notes =
+    format === 'jsonl' ? read.notes : [...read.notes, ...lostIn(out, split, meant ?? read)];
   return { file: located.history, out, format, events: split.events.length, notes };
 }
 
 /** In our own format operations have the names that models know, and numbers are no text. */
-function asJudged(given: History, { foreign, nilRead }: ReadHistory): History {
-  const plain = foreign ? withoutVersions(given) : undefined;
-  const { history: alike } = inOneForm(plain ?? given, false);
-  const history = inPlainWords(alike).history;
+function asJudged({ history: given, nilRead }: Meant): History {
+  const { history } = inPlainWords(given);
   const silent = nilRead === 'any' && history.events.some(isNilRead);
   return silent ? { ...history, header: { ...history.header, nilRead } } : history;
 }
@@ -82,7 +74,11 @@ function isSameFile(one: string, other: string): boolean {
 }
 
 /** A note with the flags for what other tools' formats have no place for: all of the header, and what a read of nil says. */
-function lostIn(out: string, { header, events }: History, { nilRead }: ReadHistory): string[] {
+function lostIn(
+  out: string,
+  { header, events }: History,
+  { nilRead }: Pick<Meant, 'nilRead'>,
+): string[] {
   const { initial = null, consistencyModels } = header;
   const checks = checksOf(header);
   const inferred = inferModel(events, undefined);

@@ -27,7 +27,7 @@ const ENDS = 5;
 
 /** Lines of the drawing; a plain list where there are too many processes for columns. */
 export function timeline(operations: readonly Drawn[]): string[] {
-  const clock = clockOf(operations.flatMap(({ call }) => call.end ?? call.invoke));
+  const clock = clockOf(operations.flatMap(({ call }) => [call.invoke, call.end ?? call.invoke]));
   const processes = [...new Set(operations.map(({ call }) => call.invoke.process))];
   const width = Math.min(26, Math.floor((COLUMNS - TIME - 2) / processes.length));
   return width < LEAST ? listed(operations, clock) : drawn(operations, processes, clock, width);

@@ -6,8 +6,8 @@ import { MODEL_NAMES, OPERATIONS, isModelName } from './models.ts';
 
 export type Inferred =
   | { readonly model: string; readonly how: 'named' | 'by its operations' }
-  /** No model fits: why, and which ones could be meant. */
-  | { readonly why: string; readonly candidates: readonly string[] };
+  /** No model fits: why, and which ones could be meant; `odd`: an operation that none knows. */
+  | { readonly why: string; readonly candidates: readonly string[]; readonly odd?: string };
 
 /** The named model (by a flag, else by the header) if it is built in; without a name, one that fits the operations. */
 export function inferModel(events: readonly HistoryEvent[], named: string | undefined): Inferred {
@@ -32,7 +32,7 @@ export function inferModel(events: readonly HistoryEvent[], named: string | unde
   }
   const odd = fs.find((f) => !Object.values(OPERATIONS).some((known) => known.includes(f)));
   if (odd !== undefined)
-    return { why: `no built-in model knows the operation "${odd}"`, candidates: MODEL_NAMES };
+    return { why: `no built-in model knows the operation "${odd}"`, candidates: MODEL_NAMES, odd };
   const by = 'by its operations' as const;
   const only = (...names: readonly string[]): boolean =>
     fs.length > 0 && fs.every((f) => names.includes(f));

@@ -118,7 +118,7 @@ export function isTorn(rest: string): boolean {
 
 /** A form as an event; undefined: it is none. */
 export function ednRecord(form: Edn): Record<string, unknown> | undefined {
-  if (Array.isArray(form)) return madeBy((form as readonly Edn[]).map(ednValue));
+  if (Array.isArray(form)) return inPlaces(form) ?? madeBy((form as readonly Edn[]).map(ednValue));
   if (!(form instanceof EdnMap)) return undefined;
   const record: Record<string, unknown> = {};
   const { items } = form;
@@ -130,6 +130,16 @@ export function ednRecord(form: Edn): Record<string, unknown> | undefined {
   if (record['process'] === 'nemesis' && what instanceof EdnMap) record['value'] = fieldsOf(what);
   return record;
 }
+
+/** The same of a vector with the fields in the order of `history.txt`. */
+function inPlaces([process, type, f, value = null, error]: readonly Edn[]):
+  | Record<string, unknown>
+  | undefined {
+  if (typeof f !== 'string' || typeof type !== 'string' || !TYPES.has(type)) return undefined;
+  return { process, type, f, value: ednValue(value), ...(error && { error: errorText(error) }) };
+}
+
+const TYPES = new Set(['invoke', 'ok', 'fail', 'info']);
 
 /** What a call of such a function makes; undefined: it is another one. */
 function madeBy([name, process, f, value = null]: readonly unknown[]):

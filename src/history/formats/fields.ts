@@ -15,6 +15,7 @@ const FIELDS = {
   value: ['value', 'val', 'v', 'arg', 'argument', 'new', 'newvalue'],
   old: ['old', 'oldvalue', 'expected', 'expect', 'from', 'compare', 'previous'],
   result: ['result', 'output', 'returned', 'response', 'ret', 'res'],
+  found: ['found', 'exists'],
   time: ['time', 'timestamp', 't', 'ts'],
   start: ['start', 'call', 'invoked', 'began', 'started', 'begin', 'invoke'],
   end: ['end', 'return', 'completed', 'finish', 'ended', 'finished', 'complete'],
@@ -136,7 +137,8 @@ export function columnsOf(
   const jepsens = OURS.every((name) => names.includes(name));
   for (const field of FIELD_NAMES) {
     const all = (found[field] ?? []).filter((at) => !taken.has(at));
-    const own = jepsens ? all.find((at) => names[at] === field) : undefined;
+    // Two times of one event say the same of its order.
+    const own = jepsens || field === 'time' ? all.find((at) => names[at] === field) : undefined;
     // A field of the event itself goes before those of objects in it.
     const outer = all.filter((at) => names[at]?.includes('.') === false);
     const places = own !== undefined ? [own] : outer.length === 1 ? outer : all;

@@ -10,15 +10,27 @@ import { jsonRecord } from './json-events.ts';
 import type { NamedFields } from './named-fields.ts';
 import { wordValue } from './printed.ts';
 import type { RecordSink } from './record-sink.ts';
+import { isOperation } from './words.ts';
 import { saysTimedOut } from '../timed-out.ts';
 
 /** Whatever stands before the process: a date, a thread, a number of the line. */
 const LINE =
   /^(?:.*?\s)?(?!:?type\s):?([\w.-]+)\s+:(invoke|ok|fail|info)\s+:([\w./*+!?<>=-]+)(?:\s+(.*))?$/;
 
+/** The same as people type it, without colons; a key may stand before the value. */
+const TYPED = /^(\d+) (invoke|ok|fail|info) (\w+)(?: (?:(\w+) (?=[\w"[]))?(.*))?$/;
+
 /** Is this line of a log one of its events? */
 export function isLogLine(line: string): boolean {
-  return LINE.test(line.trimEnd());
+  return LINE.test(withColons(line.trimEnd()));
+}
+
+function withColons(line: string): string {
+  const [, process, type, f = '', key, value = 'nil'] = TYPED.exec(line) ?? [];
+  if (process === undefined || !isOperation(f)) return line;
+  // Behind the value of what did not succeed stands its error.
+  const hasKey = key !== undefined && (type === 'invoke' || type === 'ok');
+  return `${process} :${type} :${f} ${hasKey ? `[${key} ${value}]` : `${key ?? ''} ${value}`}`;
 }
 
 /** Does a text begin as logs do? Their first events may come late. */
@@ -58,7 +70,7 @@ export class LogEvents {
     if (this.#first === '') this.#first = text.trim();
     const record = logRecord(text, this.#line, this.#fields.sink);
     if (record !== undefined) {
-      this.#fields.sink.record(record, text, this.#line);
+      this.#fields.logged(record, text, this.#line);
       return this.#pass();
     }
     const isObject = OBJECT.test(text);
@@ -124,7 +136,7 @@ export function logRecord(
   number: number,
   sink: RecordSink,
 ): Record<string, unknown> | undefined {
-  const [, process, type, f, rest = 'nil'] = LINE.exec(line.trimEnd()) ?? [];
+  const [, process, type, f, rest = 'nil'] = LINE.exec(withColons(line.trimEnd())) ?? [];
   if (process === undefined || type === undefined) return undefined;
   const reader = new EdnReader(rest);
   const value = nextOf(reader, line, number, sink);

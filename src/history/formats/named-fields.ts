@@ -8,6 +8,7 @@ import {
   type Columns,
   columnsIn,
   columnsOf,
+  operationsIn,
   placeOf,
   speaksOtherwise,
   toldMap,
@@ -26,6 +27,8 @@ export class NamedFields {
   readonly runs = new SeveralRuns();
   readonly #map: ColumnMap | undefined;
   readonly rows: Rows;
+  /** Operations, by what the events call them. */
+  readonly #called: ReadonlyMap<unknown, string>;
   /** By the names in a record: there are only a few forms. */
   readonly #columns = new Map<string, Columns>();
   /** Fields of the map that no record had yet. */
@@ -42,6 +45,12 @@ export class NamedFields {
     this.#map = map;
     this.#unmet = new Set(columnsIn(map ?? {}).map(([field]) => field));
     this.rows = new Rows(sink, map);
+    this.#called = operationsIn(map ?? {});
+  }
+
+  /** Takes an event of Jepsen's logs, where fields have places and no names. */
+  logged(record: Json, text: string, line: number): void {
+    this.sink.record({ ...record, f: this.#called.get(record['f']) ?? record['f'] }, text, line);
   }
 
   /** Is it an event, and no other object? An end may leave out what was done. */
@@ -107,6 +116,12 @@ export class NamedFields {
     for (const [field] of there) this.#unmet.delete(field);
     const first = this.#columns.size === 0;
     if (first) this.#names = names;
+    if (first && names.includes('valid?'))
+      this.sink.refuse(
+        "this is what a check of Jepsen's found, and no history: give the history.edn of that test.",
+        text,
+        line,
+      );
     const values = Object.values(record);
     const txn = names[values.findIndex(isMicros)];
     const told = { ...(txn !== undefined && { value: txn }), ...Object.fromEntries(there) };

@@ -35,12 +35,11 @@ const NO_KEY =
 export function isAbsence(of: Cells): boolean {
   if (!ASKING.has(worded(of('f')).trim().toLowerCase())) return false;
   const told = [of('type'), of('outcome')];
+  const isAnswered = told.every((x) => x === null || typeOf(x) === 'ok');
   if (told.some((x) => ABSENT.test(worded(x)))) return true;
   const error = worded(of('error'));
-  return (
-    told.every((x) => x === null || typeOf(x) === 'ok') &&
-    (ABSENT.test(error) || NO_KEY.test(error))
-  );
+  const isMissed = of('error') === null && /^(?:false|no)$/i.test(worded(of('found')));
+  return isAnswered && (isMissed || ABSENT.test(error) || NO_KEY.test(error));
 }
 
 /** The outcome, where it stands in the place of an answer; undefined: that is another one. */
@@ -65,19 +64,21 @@ export function common(of: Cells, type: string | undefined): Json {
 }
 
 /** What was asked for; of a cas with the old value in a column of its own both. */
-export function askedOf(of: Cells): unknown {
+export function askedOf({ of, columns }: Told): unknown {
   const [old, value] = [of('old'), of('value')];
-  const apart = old !== null && !Array.isArray(value) && /^(cas|compare)/i.test(String(of('f')));
+  const isTold = old !== null || (columns.old !== undefined && value !== null);
+  const apart = isTold && !Array.isArray(value) && /^(cas|compare)/i.test(String(of('f')));
   return apart ? [old, value] : value;
 }
 
 /** The answer of what asks is its value, in whichever column it stands. */
-export function answer(record: Json, { of, isAbsent, columns }: Told, answered: boolean): void {
+export function answer(record: Json, row: Told, answered: boolean): void {
+  const { of, isAbsent, columns } = row;
   // The result may be another thing.
   const isUnsure = columns.unsure?.has('result') === true;
   const result = of('result');
   const asks = ASKING.has(String(record['f']));
-  const asked = askedOf(of);
+  const asked = askedOf(row);
   const isAnswer = !isOutcome(result, asked) && (asked === null || !isUnsure);
   const told = result !== null && answered && asks && isAnswer;
   // A question may have an empty value, or a key and nothing.

@@ -38,6 +38,8 @@ const SUCCESS = /^:?(?:ok|success|true|2\d\d$)/i;
 
 const SUM = /^(?:(?:grand )?total|sum|average):?$/i;
 
+const TXN = /^(?:txn?|transaction)[ _-]?(?:id|no|number)?$/i;
+
 interface Given extends Timed, Told {
   readonly cells: readonly unknown[];
 }
@@ -81,6 +83,12 @@ export class Rows {
     this.#truth = isTruth(names[outcome ?? type ?? -1] ?? '');
     this.runs.named(names, columns);
     this.#times.named(names, columns);
+    const taken = Object.values(columns);
+    const joins = names.find((name, i) => TXN.test(name) && !taken.includes(i));
+    if (joins !== undefined)
+      this.#sink.note(
+        `"${joins}" may join operations to transactions, but each is judged by itself; a transaction is judged where one value holds all of it, as [["w","x",1],["r","y",2]]`,
+      );
   }
 
   /** `cells`: values; null where there is nothing. */
@@ -240,7 +248,7 @@ export class Rows {
     const told = this.#type(row) ?? toldBy(of('result'), f);
     const type = told ?? (hasError(row) ? 'info' : 'ok');
     const invoke = common(of, 'invoke');
-    invoke['value'] = ASKING.has(f) ? null : askedOf(of);
+    invoke['value'] = ASKING.has(f) ? null : askedOf(row);
     this.#look(invoke, row);
     const end = common(of, type);
     answer(end, row, true);

@@ -1,6 +1,6 @@
 /** Which format a history has, from how it begins. */
 import { isCsv } from './csv-events.ts';
-import { type ColumnMap, speaksOtherwise } from './fields.ts';
+import { type ColumnMap, columnsIn, speaksOtherwise } from './fields.ts';
 import { isLog } from './log-events.ts';
 import { isListRows } from './list-rows.ts';
 import { isPrinted } from './printed.ts';
@@ -35,7 +35,8 @@ export function formatOf(begin: string, map: ColumnMap | undefined): Format {
   const format = sniffFormat(begin);
   if (map === undefined) return format;
   if (format === 'jsonl') return 'json';
-  return format === 'log' && !OBJECT.test(begin) ? 'csv' : format;
+  const isJepsens = columnsIn(map).length === 0 && isLog(begin);
+  return format === 'log' && !isJepsens && !OBJECT.test(begin) ? 'csv' : format;
 }
 
 /** The same of a file, whose name may tell. */
@@ -51,6 +52,7 @@ export function isOurs(text: string): boolean {
   const ours = ['process', 'type', 'f'].every((name) => names.includes(name));
   // All processes in one list: that is a data frame.
   if (/^\{[^[{}]*"process"\s*:\s*\[/.test(text)) return false;
+  if (/"value"\s*:\s*\{\s*"(?:k|key)"/.test(text.slice(0, text.indexOf('}')))) return false;
   return ours && !dated && !speaksOtherwise(names);
 }
 

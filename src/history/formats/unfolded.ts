@@ -70,7 +70,8 @@ function unfold(name: string, told: unknown): Entries {
   const time = clock(x);
   if (time !== undefined) return [[name, time]];
   // What is no value may hold the event itself.
-  return VALUE.test(name) && !SAID.some((said) => said in x) ? [[name, x]] : inside(name, x);
+  const tells = SAID.some((said) => said in x) || Object.keys(x).join() === 'key';
+  return VALUE.test(name) && !tells ? [[name, x]] : inside(name, x);
 }
 
 /** A time as Rust, Java and Protocol Buffers write it, as seconds: `{"secs":5,"nanos":30}`. */

@@ -57,12 +57,14 @@ export interface Reading {
   readonly isTable: boolean;
 }
 
+/** A row is parsed again for each of its holes. One with more holds a list, and no other row has its shape. */
+const CELL_HOLES_MAX = 64;
+
 /** The shape of an event with this text, which was read as `event`; undefined: it has none to rely on. */
 export function learnShape(text: Buffer, event: Scanned, reading: Reading): Shape | undefined {
-  const found = holesOf(text, reading)?.filter(
-    (hole) => !reading.isTable || mayChange(text, hole, reading),
-  );
-  if (found === undefined) return undefined;
+  const all = holesOf(text, reading);
+  if (all === undefined || (reading.isTable && all.length > CELL_HOLES_MAX)) return undefined;
+  const found = all.filter((hole) => !reading.isTable || mayChange(text, hole, reading));
   const records = [0, 1].map((round) => reading.parse(replaced(text, found, round)));
   const [first, second] = records;
   if (first === undefined || second === undefined) return undefined;

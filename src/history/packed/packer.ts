@@ -89,6 +89,9 @@ export class Packer {
   #reads = 0;
   #nils = 0;
   #answersElsewhere = false;
+  /** Of invocations without a field for their key: a read asked with something; something with several parts was written. */
+  #asksWith = false;
+  #writesParts = false;
   readonly #independent: Independent | undefined;
   /** Undefined: the first invocation tells. */
   #split: boolean | undefined;
@@ -143,6 +146,7 @@ export class Packer {
     if (event.type === INVOKE) {
       if (open >= 0 || event.f < 0) return false;
       if (this.#split !== false && !this.#splitInvocation(event)) return false;
+      if ((event.key < 0 || this.#split) && this.#mayNameKeys(event)) return false;
       this.#open.open(event.process, this.#invoke(event, index));
       return true;
     }
@@ -175,6 +179,15 @@ export class Packer {
   /** May keys stand in the values, if these look like it? */
   get #mayHoldKeys(): boolean {
     return (this.#independent ?? (this.header === undefined ? 'auto' : 'no')) === 'auto';
+  }
+
+  /** Takes an invocation without a field for its key. True: its value may hold keys, or a transaction. */
+  #mayNameKeys({ f, value, second }: Scanned): boolean {
+    if (value === NIL && second === NONE) return false;
+    if (this.#isRead[f] === true) this.#asksWith = true;
+    else if (second !== NONE ? this.#meant[f] !== 'cas' : value < NIL)
+      this.#writesParts ||= second !== NONE || Array.isArray(this.values.of(value));
+    return this.#asksWith && this.#writesParts && this.header === undefined;
   }
 
   /** Operations that are kept. */

@@ -8,13 +8,13 @@ import { judgeByOwn } from '../../checkers/own-code.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
 import type { Judgement } from '../../checkers/walk-anomaly.ts';
 import { didYouMean } from '../../base/nearest.ts';
+import { shellWord } from '../../base/shell-word.ts';
 import { UserError } from '../../base/user-error.ts';
+import { asMeant } from '../../history/as-meant.ts';
 import type { History, HistoryEvent, HistoryHeader } from '../../history/event.ts';
-import { splitKeys, withoutVersions } from '../../history/independent.ts';
 import { withInitials } from '../../history/initial-writes.ts';
-import { withAdditions, withAnswers, withKnownNames } from '../../history/known-names.ts';
+import { withAdditions, withKnownNames } from '../../history/known-names.ts';
 import { type ReadOptions, readHistory } from '../../history/read.ts';
-import { inOneForm } from '../../history/same-text.ts';
 import { beginningOf } from './beginning.ts';
 import type { CheckJob, Checked } from './checked.ts';
 import { judgeNodeLogs } from './node-logs.ts';
@@ -67,23 +67,22 @@ export async function readToJudge(
   const { path, request, model, independent, map, timedOut } = job;
   const read = await readHistory(path, { map, timedOut, onRead });
   const { headed, foreign } = read;
-  const isTold = headed || (model !== undefined && isPath(model));
-  const answered = isTold ? undefined : withAnswers(read.history);
-  const {
-    history: keyed,
-    split,
-    inDoubt,
-  } = splitKeys(answered?.history ?? read.history, independent ?? (headed ? 'no' : 'auto'));
-  const plain = foreign ? withoutVersions(keyed) : undefined;
-  const apart = plain ?? keyed;
-  const { history: alike, notes: forms } = inOneForm(apart, headed);
+  const isOwn = model !== undefined && isPath(model);
+  const own = isOwn ? 'model' : job.ownCheckers?.length ? 'checker' : undefined;
+  const meant = asMeant(read, {
+    independent,
+    model,
+    own,
+    initial: job.initials ?? request.initial,
+  });
+  const { history: alike, split } = meant;
   const { initial, initials, notes: taken } = beginningOf(job, alike, headed);
   const begun = initials === undefined ? alike : withInitials(alike, initials, model);
   // A model named by flag replaces the checks that the tool's header would ask for.
   const asked = model === undefined || headed ? begun : { ...begun, header: PLAIN };
-  const named = isTold ? undefined : inPlainWords(asked, model);
+  const named = headed || isOwn ? undefined : inPlainWords(asked, model);
   const history = named?.history ?? asked;
-  const nilRead = request.nilRead ?? read.nilRead;
+  const nilRead = request.nilRead ?? meant.nilRead;
   const chosenNil = foreign && request.nilRead === undefined;
   const checkers = request.checkers ?? checksOf(history.header);
   const queue = queueModel(history, request, model ?? history.header.model, checkers);
@@ -94,12 +93,9 @@ export async function readToJudge(
     queueModel: queue?.model,
     notes: [
       ...read.notes,
-      ...(answered === undefined ? [] : [answered.note]),
-      ...(plain === undefined ? [] : ['values are [version value]: versions are not judged']),
-      ...forms,
+      ...meant.notes,
       ...taken,
       ...(named?.notes ?? []),
-      ...(inDoubt === true ? [PAIRS] : []),
       ...readingNotes(split, nilRead, silentReads(history.events), chosenNil),
       ...chosen.notes,
     ],
@@ -111,9 +107,6 @@ export async function readToJudge(
     },
   };
 }
-
-const PAIRS =
-  'values of two parts are judged as one each; --independent yes if they are [key value]';
 
 /** With operations renamed to those that models know, and what there is to say of them. */
 export function inPlainWords(
@@ -171,7 +164,7 @@ async function chooseModel(
   if ('why' in inferred)
     throw new UserError(
       `${inferred.why}.`,
-      `${didYouMean(flag, inferred.candidates)}Choose one with --model: ${inferred.candidates.join(', ')}, or a file of yours: --model ./mine.ts.`,
+      `${didYouMean(flag, inferred.candidates)}Choose one with --model: ${inferred.candidates.join(', ')}, or a file of yours: --model ./mine.ts.${inferred.odd === undefined ? '' : ` Or say what it is, as in --map ${shellWord(`write=${inferred.odd}`)}.`}`,
     );
   const { model, how } = inferred;
   return { model, notes: how === 'named' ? [] : [`model: ${model} (${how})`] };

@@ -7,6 +7,7 @@ import type { Anomaly, Invalid } from '../../checkers/verdict.ts';
 import type { History } from '../../history/event.ts';
 import { showsLists, withKnownNames } from '../../history/known-names.ts';
 import { splitKeys, withoutVersions } from '../../history/independent.ts';
+import { withoutAbsenceWords } from '../../history/not-found.ts';
 import type { PackedHistory } from '../../history/packed/packed-history.ts';
 import { readOperations } from '../../history/read-operations.ts';
 import { asIn, hasOtherForm, inOneForm } from '../../history/same-text.ts';
@@ -51,8 +52,9 @@ export async function explainSuspects(
     return { ...found, detail: { ...found.detail, of: anomaly.detail?.['of'] } };
   });
   const shown = { ...history, events: evidenceOf(anomalies, history.events) };
-  // Another form of the same text may stand elsewhere.
+  // Another form of the same text may stand elsewhere, and a word may stand for nil.
   if (shown.events.some(({ value }) => hasOtherForm(value))) return undefined;
+  if (!headed && withoutAbsenceWords(history) !== undefined) return undefined;
   return { verdict: { ...verdict, anomalies }, shown };
 }
 
