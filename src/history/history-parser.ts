@@ -4,6 +4,7 @@
  */
 import { plural } from '../base/figures.ts';
 import type { Value } from '../base/operation.ts';
+import { printable } from '../base/printable.ts';
 import { UserError } from '../base/user-error.ts';
 import { Customs, type Held } from './customs.ts';
 import type { FinalSample, History, HistoryEvent, HistoryHeader, NemesisEvent } from './event.ts';
@@ -327,9 +328,10 @@ export class HistoryParser implements RecordSink {
   #refuse(why: string): never {
     const text = this.#text.slice(0, 1000).replaceAll(/[\t\r\n]\s*/g, ' ');
     const short = text.length > 100 ? `${text.slice(0, 99)}…` : text;
-    // What it holds must not steer a terminal.
-    const shown = short.replaceAll(/\p{Cc}/gu, '\uFFFD');
-    throw new UserError(`${this.#name}, line ${this.#number}: ${why}`, `The line: ${shown}`);
+    throw new UserError(
+      `${this.#name}, line ${this.#number}: ${why}`,
+      `The line: ${printable(short)}`,
+    );
   }
 }
 

@@ -361,3 +361,19 @@ test.each([
 ])('--model %s, as elle-cli and Knossos have it', (given, model, checkers) => {
   expect(modelAndCheckers(given, undefined)).toEqual({ model, checkers });
 });
+
+test('names in a history do not steer the terminal', async () => {
+  const told = { process: '\u001B[2Jc', f: 'read', key: '\u001B]0;title\u0007' };
+  const events = [
+    { ...told, type: 'invoke' },
+    { ...told, type: 'ok', value: 5 },
+  ];
+  await writeFile(file('steering.jsonl'), events.map((e) => JSON.stringify(e)).join('\n'));
+  const report = await checkArgument(file('steering.jsonl'), options());
+  for (const color of [false, true]) {
+    const text = reportText(report, color);
+    expect(text).toContain('key \uFFFD]0;title\uFFFD');
+    expect(text).toContain('process \uFFFD[2Jc');
+    expect(text.includes('\u001B')).toBe(color);
+  }
+});

@@ -3,6 +3,7 @@
  * colour is an extra.
  */
 import { count, duration, plural } from '../base/figures.ts';
+import { printable } from '../base/printable.ts';
 import { wordOf } from '../base/words.ts';
 import { wrap } from '../base/wrap.ts';
 import { callsByKey } from '../checkers/calls.ts';
@@ -37,7 +38,7 @@ export function verdictText(input: VerdictTextInput): string {
         ? invalidLines(verdict, history, paint)
         : unknownLines(verdict, paint);
   const rest = [...more, ...helpLine(verdict)].flatMap(labelled);
-  return [...lines, ...rest].join('\n');
+  return printable([...lines, ...rest].join('\n'), input.color);
 }
 
 /** One line: for batches, and for `--verdict-only`. */
@@ -49,10 +50,10 @@ export function verdictLine(verdict: Verdict): string {
       const first = verdict.anomalies[0];
       const rest = verdict.anomalies.length - 1;
       const more = rest > 0 ? `, and ${count(rest)} more` : '';
-      return `✘ invalid   ${first === undefined ? 'an anomaly' : headline(first)}${more}`;
+      return `✘ invalid   ${first === undefined ? 'an anomaly' : printable(headline(first))}${more}`;
     }
     case 'unknown':
-      return `? unknown   ${verdict.reason}: ${verdict.why}`;
+      return `? unknown   ${verdict.reason}: ${printable(verdict.why)}`;
   }
 }
 

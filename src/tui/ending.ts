@@ -3,6 +3,7 @@
  * verdicts (1, 2) never come through here.
  */
 import { mendOf as mendErrno } from '../base/file-error.ts';
+import { printable } from '../base/printable.ts';
 import { UserError } from '../base/user-error.ts';
 
 /** Exit codes (see the README). After a signal that came before the verdict: 128 + its number. */
@@ -54,7 +55,7 @@ export function endingText(ending: Ending, error: unknown, debug: boolean): stri
   const lines = [`Error: ${ending.message}`];
   if (ending.hint !== undefined) lines.push(...ending.hint.split('\n').map((line) => `  ${line}`));
   if (debug && error instanceof Error && error.stack !== undefined) lines.push(error.stack);
-  return `${lines.join('\n')}\n`;
+  return `${printable(lines.join('\n'))}\n`;
 }
 
 function mendOf(errno: string | undefined, syscall: string): string | undefined {
