@@ -52,6 +52,11 @@ export function clockOf(events: readonly HistoryEvent[]): {
 const SHORT = 1e5;
 
 /** False: the history comes from a tool that records no times, and only the order of events is known. */
-export function isTimed(events: readonly HistoryEvent[]): boolean {
+function isTimed(events: readonly HistoryEvent[]): boolean {
   return events.some(({ time }) => time > 0);
+}
+
+/** False: times are missing or those of a logical clock, and a drawing to scale would show all of them in one place. */
+export function isToScale(events: readonly HistoryEvent[]): boolean {
+  return events.some(({ time }) => time >= SHORT);
 }

@@ -44,6 +44,9 @@ export function formatIn(path: string, begin: string, map: ColumnMap | undefined
   return /\.[ct]sv(\.gz)?$/.test(path) ? 'csv' : formatOf(begin, map);
 }
 
+/** `"value":{"key":"a","value":1}`, or the key alone. */
+const KEY_IN_VALUE = /"value"\s*:\s*\{\s*"key"\s*:[^,}]*(?:\}|,\s*"value")/;
+
 /** Does the first object hold a header, or an event with our names? */
 export function isOurs(text: string): boolean {
   const names = namesIn(text);
@@ -52,7 +55,7 @@ export function isOurs(text: string): boolean {
   const ours = ['process', 'type', 'f'].every((name) => names.includes(name));
   // All processes in one list: that is a data frame.
   if (/^\{[^[{}]*"process"\s*:\s*\[/.test(text)) return false;
-  if (/"value"\s*:\s*\{\s*"(?:k|key)"/.test(text.slice(0, text.indexOf('}')))) return false;
+  if (KEY_IN_VALUE.test(text.slice(0, text.indexOf('}') + 1))) return false;
   return ours && !dated && !speaksOtherwise(names);
 }
 

@@ -242,8 +242,11 @@ test('unknown, transactions, logs and nothing at all', () => {
   expect(many).toContain('and 94 more');
 });
 
-test('a history without times is shown in the order of its events', () => {
-  const events = stale('4').map((event) => ({ ...event, time: 0 }));
+test.each([
+  ['without times', 0],
+  ['with a logical clock', 1],
+])('a history %s is shown in the order of its events', (_, tick) => {
+  const events = stale('4').map((event) => ({ ...event, time: tick * event.index }));
   const history = { header: { hermes: 1 } as const, events, nemesis: [] };
   const page = runPage(input(INVALID, { history, samples: [] }));
   elements(page);

@@ -7,7 +7,7 @@ import { count } from '../../base/figures.ts';
 import type { Judgement } from '../../checkers/walk-anomaly.ts';
 import type { PagedRun } from '../../run/fuzz-run.ts';
 import { type RunSeries, type Sample, runSeries } from '../figure/run-series.ts';
-import { isTimed } from '../told.ts';
+import { isToScale } from '../told.ts';
 import { anomaliesSection } from './anomaly-section.ts';
 import { axisFigure } from './axis-figure.ts';
 import { type Html, html } from './html.ts';
@@ -29,7 +29,7 @@ import { aboutText, verdictSection, verdictWords } from './verdict-section.ts';
 export function runPage(input: ReportInput): string {
   const { samples, verdict, results } = input;
   const whole = input.evidenceOnly !== true;
-  const timed = isTimed(input.history.events);
+  const timed = isToScale(input.history.events);
   const history = timed ? input.history : byOrder(input.history);
   const series = runSeries(history, samples);
   const operations = operationsOf(history);

@@ -120,7 +120,7 @@ function grid({ window: { fromNs, toNs }, timed, x, bottom }: View): string[] {
   const marks = ticks(toNs / 1e6 - begin, 8).filter((mark) => timed || Number.isInteger(mark));
   const label = timed
     ? `milliseconds from ${(fromNs / 1e9).toFixed(6)} s after the run began`
-    : 'events, by their numbers: the history has no times';
+    : 'events, by their numbers: the history has no times of a real clock';
   return [
     ...marks.flatMap((mark) =>
       timeLine(x((begin + mark) * 1e6), short(timed ? mark : begin + mark), 6, bottom),
