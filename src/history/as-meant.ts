@@ -3,7 +3,7 @@ import type { History } from './event.ts';
 import type { ReadHistory } from './history-parser.ts';
 import { type Independent, splitKeys, withoutVersions } from './independent.ts';
 import { withKeyPairs } from './key-forms.ts';
-import { withAnswers } from './known-names.ts';
+import { withAnswers, withShortNames } from './known-names.ts';
 import { withoutAbsenceWords } from './not-found.ts';
 import { isTxnKind } from './packed/txns.ts';
 import { inOneForm } from './same-text.ts';
@@ -48,6 +48,7 @@ export function asMeant(
     if (changed?.note !== undefined) notes.push(changed.note);
   };
   const isOpen = !headed && own === undefined;
+  if (isOpen) take(withShortNames(history));
   if (!headed && own !== 'model') take(withAnswers(history));
   if (isOpen && independent !== 'no') take(withKeyPairs(history));
   const mayBeTxns =

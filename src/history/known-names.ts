@@ -3,21 +3,20 @@ import type { Value } from '../base/operation.ts';
 import type { History, HistoryEvent } from './event.ts';
 import { RESULT_NAMES } from './formats/fields.ts';
 import { isOutcome } from './formats/row-record.ts';
-import { typeOf } from './formats/words.ts';
+import { isOperation, typeOf } from './formats/words.ts';
 import { isValue } from './history-parser.ts';
 
 /** Without capitals and marks between words. */
 const MEANT: Readonly<Record<string, string>> = {
   ...{ r: 'read', get: 'read', load: 'read', fetch: 'read', select: 'read' },
-  ...{ finalread: 'read', readall: 'read' },
   ...{ w: 'write', set: 'write', put: 'write', post: 'write', update: 'write', store: 'write' },
   ...{ del: 'delete', lock: 'acquire', trylock: 'acquire', unlock: 'release' },
   ...{ compareandset: 'cas', compareandswap: 'cas', compareexchange: 'cas' },
   ...{ getandset: 'getset', swap: 'getset', exchange: 'getset' },
   ...{ offer: 'enqueue', enq: 'enqueue', poll: 'dequeue', deq: 'dequeue' },
 };
-/** `Op.WRITE`, as Python prints what it enumerates; `db/write`, a keyword with its namespace. */
-const KIND = /^\w*(?:op|type|kind|action|command|method)(?:\.|::)|^[\w.-]+\//;
+/** `Op.WRITE`, as Python prints what it enumerates. */
+const KIND = /^\w*(?:op|type|kind|action|command|method)(?:\.|::)/;
 /** Asked with nothing, whatever a program prints beside the question. */
 const ASKING = new Set(['read', 'dequeue']);
 
@@ -65,6 +64,27 @@ export function withKnownNames(
     return ASKING.has(f) ? { ...asked(event), f } : { ...event, ...counted(event), f };
   });
   return { history: { ...history, events }, note: namesNote(names) };
+}
+
+/**
+ * The history with `write` for `db/write`, and `read` for `final-read`. Not part of `meaningOf`, since a user's checker
+ * may ask for these names. Undefined: there are none.
+ */
+export function withShortNames(
+  history: History,
+): { readonly history: History; readonly note: string } | undefined {
+  const short = new Map<string, string>();
+  for (const f of new Set(history.events.map((event) => event.f))) {
+    const name = f.replace(/^[\w.-]+\//, '').replace(/^(?:final.?read|read.?all)$/i, 'read');
+    if (name !== f && isOperation(meaningOf(name))) short.set(f, name);
+  }
+  if (short.size === 0) return undefined;
+  const events = history.events.map((event) => ({ ...event, f: short.get(event.f) ?? event.f }));
+  const told = [...short].map(([f, name]) => `${f} as ${name}`).toSorted();
+  return {
+    history: { ...history, events },
+    note: `operations: ${told.join(', ')} (by their names)`,
+  };
 }
 
 /** What was found is the value of a question, wherever it stood. */

@@ -222,6 +222,14 @@ describe('events', () => {
     expect(await judged(op(0, 'txn', '[[:put :x 1]]'), { model: path })).toMatch(/^true/);
   });
 
+  test.each(['final-read', 'db/read'])('a checker of the user gets %s by that name', async (f) => {
+    const path = join(dir, `sees-${f.length}.mjs`);
+    const check = `(h) => h.events[2].f === '${f}' ? { valid: true } : undefined`;
+    writeFileSync(path, `export default { name: 'name', check: ${check} };`);
+    const asked = { ownCheckers: [path], request: { checkers: [] } };
+    expect(await judged(op(0, 'write', 1) + op(0, f, 'nil', 1), asked)).toMatch(/^true/);
+  });
+
   test('rows that may be parts of transactions are not judged as such without a word', async () => {
     const text = rows(operations(2).map((row) => ({ txn_id: row.client, ...row })));
     expect(await judged(text)).toContain('"txn_id" may join operations to transactions');
