@@ -15,9 +15,9 @@ import { join, relative } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { Value } from '../../src/base/operation.ts';
 import type { Verdict } from '../../src/checkers/verdict.ts';
+import { asMeant } from '../../src/history/as-meant.ts';
 import type { History } from '../../src/history/event.ts';
 import { writtenHistory } from '../../src/history/formats/write-history.ts';
-import { splitKeys } from '../../src/history/independent.ts';
 import { readHistory } from '../../src/history/read.ts';
 import { initialValue } from '../../src/report/check-flags.ts';
 import { UserError } from '../../src/base/user-error.ts';
@@ -85,8 +85,7 @@ const scratch = mkdtempSync(join(tmpdir(), 'hermes-agree-'));
 
 /** The history as peers read it. */
 async function questionOf(path: string, initial: Value): Promise<Question | undefined> {
-  const { history, foreign, nilRead } = await readHistory(path);
-  const split = splitKeys(history, foreign ? 'auto' : 'no').history;
+  const { history: split, nilRead } = asMeant(await readHistory(path));
   const object = objectOf(split);
   if (object === undefined) return undefined;
   const file = join(scratch, 'history.edn');

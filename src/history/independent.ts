@@ -105,7 +105,8 @@ function keyedBy({ f, value }: HistoryEvent): readonly [Value, Value] | undefine
   return [key as Value, both];
 }
 
-function asPair(value: Value): readonly [Value, Value] | undefined {
+/** Undefined: it is no list of two. */
+export function asPair(value: Value): readonly [Value, Value] | undefined {
   return Array.isArray(value) && value.length === 2
     ? (value as unknown as readonly [Value, Value])
     : undefined;

@@ -2,7 +2,9 @@
 import type { Value } from '../base/operation.ts';
 import { casPair } from './customs.ts';
 import type { History, HistoryEvent } from './event.ts';
+import { asPair } from './independent.ts';
 import { meaningOf } from './known-names.ts';
+import { itemsOf } from './written.ts';
 
 export type Pair = readonly [Value, Value];
 
@@ -22,7 +24,7 @@ export function withKeyPairs(history: History): { readonly history: History } | 
     if (type === 'invoke') keys.set(process, keyAlone(value) ?? null);
     const key = keys.get(process) ?? null;
     if (type !== 'ok' || meaningOf(f) !== 'read') return [key, null];
-    return isPair(value) && value[0] === key ? value : [key, value];
+    return asPair(value)?.[0] === key ? value : [key, value];
   });
 }
 
@@ -35,7 +37,7 @@ function isBare(f: string): boolean {
 function asksWithKeys(asked: readonly HistoryEvent[]): boolean {
   const [written, wanted] = [new Set<Value | undefined>(), new Set<Value | undefined>()];
   for (const { f, value } of asked) {
-    const [key, ...more] = Array.isArray(value) ? (value as readonly Value[]) : [];
+    const [key, ...more] = itemsOf(value);
     if (isBare(f)) wanted.add(keyAlone(value));
     else written.add(more.length > 0 ? keyAlone(key ?? null) : undefined);
     if (wanted.has(undefined) || written.has(undefined)) return false;
@@ -70,14 +72,14 @@ function namedPair({ value }: HistoryEvent): Pair | undefined {
 
 /** The fields of a map, which is a list of pairs here; undefined: it is none, or empty. */
 export function fieldsOf(value: Value): readonly Pair[] | undefined {
-  const list = Array.isArray(value) ? (value as readonly Value[]) : [];
-  return list.length > 0 && list.every((field) => isPair(field) && !Array.isArray(field[0]))
-    ? (list as readonly Pair[])
-    : undefined;
+  const list = itemsOf(value);
+  return list.length > 0 && list.every(isNamed) ? (list as readonly Pair[]) : undefined;
 }
 
-function isPair(value: Value): value is Pair {
-  return Array.isArray(value) && value.length === 2;
+/** Is it a name or key with one value? */
+export function isNamed(value: Value): value is Pair {
+  const pair = asPair(value);
+  return pair !== undefined && !Array.isArray(pair[0]);
 }
 
 function withValues(

@@ -14,8 +14,8 @@ function isAbsenceWord(value: Value): value is string {
 
 /**
  * The history with nil in the place of such words, where nobody wrote them and `initial`, the initial values as text,
- * does not hold them. `isOnlyWay`: no read was answered with nil before,
- * so each nil says that there was nothing. Undefined: there are none.
+ * does not hold them. `isOnlyWay`: no read was answered with nil before, so each nil says that there was nothing.
+ * Undefined: there are none.
  */
 export function withoutAbsenceWords(
   history: History,

@@ -2,17 +2,19 @@
 import type { Value } from '../base/operation.ts';
 import type { History, HistoryEvent } from './event.ts';
 import { asKey } from './independent.ts';
-import { type Pair, fieldsOf } from './key-forms.ts';
+import { type Pair, fieldsOf, isNamed } from './key-forms.ts';
 import { meaningOf } from './known-names.ts';
+import { itemsOf } from './written.ts';
 
 type Micros = readonly (readonly [name: string, key: Value, value: Value])[];
 
 const NAMES: Readonly<Record<string, string>> = { read: 'r', write: 'w', append: 'append' };
+const OURS = new Set(Object.values(NAMES));
 
 /** With our names; undefined: it is no list of micro-operations. */
 function microsOf(value: Value | undefined): Micros | undefined {
-  const micros = (Array.isArray(value) ? (value as readonly Value[]) : []).map((micro) => {
-    const [f, key = null, held] = Array.isArray(micro) ? (micro as readonly Value[]) : [];
+  const micros = itemsOf(value).map((micro) => {
+    const [f, key = null, held] = itemsOf(micro);
     const name = typeof f !== 'string' ? undefined : f === 'a' ? 'append' : NAMES[meaningOf(f)];
     return typeof name !== 'string' || held === undefined
       ? undefined
@@ -23,10 +25,9 @@ function microsOf(value: Value | undefined): Micros | undefined {
 
 /** The history with our names in place of `W`, `put`, `get` and the like. Undefined: it has them already. */
 export function withMicroNames(history: History): { readonly history: History } | undefined {
-  const isOther = (micro: Value): boolean =>
-    Array.isArray(micro) && !Object.values(NAMES).includes(micro[0] as string);
+  const isOther = (micro: Value): boolean => Array.isArray(micro) && !OURS.has(micro[0] as string);
   const hasOthers = ({ f, value }: HistoryEvent): boolean =>
-    f === 'txn' && Array.isArray(value) && (value as readonly Value[]).some(isOther);
+    f === 'txn' && itemsOf(value).some(isOther);
   if (!history.events.some(hasOthers)) return undefined;
   const events = history.events.map((event) =>
     hasOthers(event) ? { ...event, value: microsOf(event.value) ?? event.value } : event,
@@ -43,9 +44,7 @@ export function withoutOuterKeys(
   apart: boolean,
 ): { readonly history: History; readonly note: string } | undefined {
   const behindKey = ({ value }: HistoryEvent): Micros | undefined =>
-    Array.isArray(value) && value.length === 2 && !Array.isArray(value[0])
-      ? microsOf(value[1] as Value)
-      : undefined;
+    isNamed(value) ? microsOf(value[1]) : undefined;
   const fits = (event: HistoryEvent): boolean =>
     event.type !== 'invoke' || (event.key === undefined && behindKey(event) !== undefined);
   if (history.events.length === 0 || !history.events.every(fits)) return undefined;

@@ -47,7 +47,7 @@ export function outcomeIn(f: string, asked: Value, said: Value): 'ok' | 'fail' |
  * `[1 3]`; but `[nil 3]` of a cas replaces nil.
  */
 export function addsVersion(f: string, asked: Value, said: Value): boolean {
-  const [before, after] = [asList(asked), asList(said)];
+  const [before, after] = [itemsOf(asked), itemsOf(said)];
   const [version = null, value = null] = before;
   const [found = null, told = null] = after;
   if (before.length !== 2 || after.length !== 2) return false;
@@ -85,17 +85,18 @@ function isRead(f: Value): boolean {
 }
 
 function parts(micro: Value): readonly [Value, Value, Value] {
-  const [f = null, key = null, value = null] = asList(micro);
+  const [f = null, key = null, value = null] = itemsOf(micro);
   return [f, key, value];
 }
 
 /** Micro-operations, alone or behind a key. */
 function micros(value: Value): readonly Value[] {
-  const list = asList(value);
+  const list = itemsOf(value);
   const behindKey = list.length === 2 && !Array.isArray(list[0]) && Array.isArray(list[1]);
-  return behindKey ? asList(list[1] as Value) : list;
+  return behindKey ? itemsOf(list[1] as Value) : list;
 }
 
-function asList(value: Value): readonly Value[] {
+/** Of a list; anything else has none. */
+export function itemsOf(value: Value | undefined): readonly Value[] {
   return Array.isArray(value) ? (value as readonly Value[]) : [];
 }

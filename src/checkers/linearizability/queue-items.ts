@@ -11,7 +11,7 @@
  * fails too.
  */
 import { firstWhere } from '../../base/first-where.ts';
-import { type Call, NEVER, idOf, isPut, isTake, isUnknown } from '../calls.ts';
+import { type Call, type Id, NEVER, idOf, isPut, isTake, isUnknown } from '../calls.ts';
 import type { Conflict } from './conflict.ts';
 
 /** An element; or a dequeue that found nothing, treated as an element put in and taken out at one moment. */
@@ -47,7 +47,7 @@ export function queueItems(
 
 class Reader {
   readonly #calls: readonly Call[];
-  readonly #elements = new Map<number | string, Item>();
+  readonly #elements = new Map<Id, Item>();
   readonly #looks: number[] = [];
   readonly #lost: { row: number; call: number }[] = [];
   readonly #empties: Item[] = [];

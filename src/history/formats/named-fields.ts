@@ -8,7 +8,6 @@ import {
   type Columns,
   columnsIn,
   columnsOf,
-  operationsIn,
   placeOf,
   speaksOtherwise,
   toldMap,
@@ -27,8 +26,6 @@ export class NamedFields {
   readonly runs = new SeveralRuns();
   readonly #map: ColumnMap | undefined;
   readonly rows: Rows;
-  /** Operations, by what the events call them. */
-  readonly #called: ReadonlyMap<unknown, string>;
   /** By the names in a record: there are only a few forms. */
   readonly #columns = new Map<string, Columns>();
   /** Fields of the map that no record had yet. */
@@ -45,12 +42,12 @@ export class NamedFields {
     this.#map = map;
     this.#unmet = new Set(columnsIn(map ?? {}).map(([field]) => field));
     this.rows = new Rows(sink, map);
-    this.#called = operationsIn(map ?? {});
   }
 
   /** Takes an event of Jepsen's logs, where fields have places and no names. */
   logged(record: Json, text: string, line: number): void {
-    this.sink.record({ ...record, f: this.#called.get(record['f']) ?? record['f'] }, text, line);
+    const f = this.rows.called.get(record['f']);
+    this.sink.record(f === undefined ? record : { ...record, f }, text, line);
   }
 
   /** Is it an event, and no other object? An end may leave out what was done. */

@@ -48,7 +48,7 @@ interface Given extends Timed, Told {
 export class Rows {
   readonly #sink: RecordSink;
   /** Operations, by what the rows call them. */
-  readonly #called: ReadonlyMap<unknown, string>;
+  readonly called: ReadonlyMap<unknown, string>;
   /** Somebody said which column holds the answers. */
   readonly #isTold: boolean;
   readonly #times: RowTimes;
@@ -73,7 +73,7 @@ export class Rows {
     this.#sink = sink;
     this.#times = new RowTimes(sink);
     this.#order = new RowOrder(sink, this.#times);
-    this.#called = operationsIn(map);
+    this.called = operationsIn(map);
     this.#isTold = 'result' in map;
   }
 
@@ -94,7 +94,7 @@ export class Rows {
   /** `cells`: values; null where there is nothing. */
   take(columns: Columns, cells: readonly unknown[], text: string, line: number): void {
     const name = cells[columns.f ?? -1];
-    const call = this.#called.has(name) ? undefined : callIn(name);
+    const call = this.called.has(name) ? undefined : callIn(name);
     const given = cells[columns.value ?? -1] ?? null;
     // `write value` beside a value is a name.
     if (call !== undefined && (given === null || given === (call.value ?? given))) {
@@ -107,7 +107,7 @@ export class Rows {
     }
     const who = cells[columns.process ?? -1];
     const cell: unknown = name ?? (isEnd(columns, cells) ? this.#doing.get(who) : null) ?? null;
-    const f = this.#called.get(String(cell)) ?? (typeof cell === 'string' ? nameOf(cell) : cell);
+    const f = this.called.get(String(cell)) ?? (typeof cell === 'string' ? nameOf(cell) : cell);
     if (cell !== null) this.#doing.set(who, cell);
     const own = columns.process === undefined && columns.start !== undefined;
     const number = this.#count++;
