@@ -3,6 +3,7 @@
  * the past, and whatever was under way in it ends with one answer.
  */
 import { expect, test } from 'vitest';
+import { Pipe } from './pipe.case.ts';
 import {
   Connection,
   eventually,
@@ -13,43 +14,47 @@ import {
   type TestReplica,
 } from './replicas.case.ts';
 
-/** What a client that asked while `paused` stood still hears, after another value was written. */
-async function readAfterPause(
-  paused: TestReplica,
-  other: TestReplica,
-  key: string,
-): Promise<string> {
-  await using writer = await Connection.open(other.port);
-  await using reader = await Connection.open(paused.port);
-  expect(await writer.say(`SET ${key} old`)).toBe('OK');
-  expect(await reader.say(`GET ${key}`)).toBe('old');
-  paused.kill('SIGSTOP');
-  await eventually(async () => (await writer.say(`SET ${key} new`)) === 'OK');
-  const asked = reader.say(`GET ${key}`);
+/**
+ * What a client hears that asked n3 while it stood still, after another value was written. The links of n3 are silent
+ * until it has answered, so that only its clock can tell it: news of the others would be read before the request.
+ */
+async function readAfterPause(flags: readonly string[]): Promise<string> {
+  await using toFirst = await Pipe.open();
+  await using toSecond = await Pipe.open();
+  const pipes = [toFirst, toSecond];
+  await using trio = await startReplicas(3, flags, (from, to, port) =>
+    from === 2 ? (pipes[to] as Pipe).to(port) : port,
+  );
+  const [n1, , n3] = trio.nodes as [TestReplica, TestReplica, TestReplica];
+  await using writer = await Connection.open(n1.port);
+  await using reader = await Connection.open(n3.port);
+  await eventually(async () => (await writer.say('SET k old')) === 'OK');
+  await eventually(async () => (await reader.say('GET k')) === 'old');
+  for (const pipe of pipes) pipe.hold();
+  n3.kill('SIGSTOP');
+  await eventually(async () => (await writer.say('SET k new')) === 'OK');
+  const asked = reader.say('GET k');
   await pause(50);
-  paused.kill('SIGCONT');
+  n3.kill('SIGCONT');
   const answer = await asked;
-  await serving(paused);
-  expect(await reader.say(`GET ${key}`)).toBe('new');
+  for (const pipe of pipes) {
+    pipe.cut();
+    pipe.letGo();
+  }
+  await serving(n3);
+  expect(await reader.say('GET k')).toBe('new');
   return answer;
 }
 
 test('a replica that wakes after its lease ran out refuses what was asked meanwhile', async () => {
-  await using trio = await startReplicas(3);
-  const [n1, , n3] = trio.nodes as [TestReplica, TestReplica, TestReplica];
-  for (const key of ['a', 'b', 'c']) {
-    // Unknown: it had been taken in when the news came that this replica is removed.
-    expect(await readAfterPause(n3, n1, key)).toMatch(/^-(NOTSERVING|NOTMEMBER|UNKNOWN) /);
-  }
+  expect(await readAfterPause([])).toMatch(/^-(NOTSERVING|NOTMEMBER) /);
 }, 60_000);
 
+// It is right by chance if it was stopped in the middle of a turn, whose end then reads the clock.
 test('where time is cached, it answers from the past (planted bug M34)', async () => {
-  await using trio = await startReplicas(3, ['--bug', 'cached-clock']);
-  const [n1, , n3] = trio.nodes as [TestReplica, TestReplica, TestReplica];
   const answers: string[] = [];
-  for (let i = 0; i < 20 && !answers.includes('old'); i++) {
-    answers.push(await readAfterPause(n3, n1, `k${i}`));
-  }
+  while (answers.length < 5 && !answers.includes('old'))
+    answers.push(await readAfterPause(['--bug', 'cached-clock']));
   expect(answers).toContain('old');
 }, 120_000);
 

@@ -1,9 +1,10 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { connect, createServer, type Server, type Socket } from 'node:net';
+import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { freePorts } from '../cluster/testbed/ports.ts';
+import { Pipe } from './pipe.case.ts';
 import {
   Connection,
   eventually,
@@ -275,62 +276,3 @@ test('every message is logged at -vv, and as soon as it is asked for', async () 
   expect(await client.say('HERMES VERBOSE 3')).toMatch(/^-ERR/);
   expect(show(await client.call('HERMES', 'PEEK', 'loud'))).toMatch(/"value":\{"utf8":"1"\}/);
 });
-
-/** A TCP relay that can cut its connections, or hold back what they carry. */
-class Pipe implements AsyncDisposable {
-  readonly #server: Server;
-  readonly #sockets = new Set<Socket>();
-  readonly #port: number;
-  #target = 0;
-  #held = false;
-
-  private constructor(server: Server, port: number) {
-    this.#server = server;
-    this.#port = port;
-    server.on('connection', (near: Socket) => {
-      const far = connect(this.#target, '127.0.0.1');
-      for (const [from, into] of [
-        [near, far],
-        [far, near],
-      ] as const) {
-        this.#sockets.add(from);
-        from.on('data', (piece) => {
-          if (!this.#held) into.write(piece);
-        });
-        from.on('error', () => into.destroy());
-        from.on('close', () => into.destroy());
-      }
-    });
-  }
-
-  static async open(): Promise<Pipe> {
-    const [port] = await freePorts('127.0.0.1', 1);
-    const server = createServer();
-    await new Promise<void>((done) => server.listen(port, '127.0.0.1', done));
-    return new Pipe(server, port as number);
-  }
-
-  to(port: number): number {
-    this.#target = port;
-    return this.#port;
-  }
-
-  cut(): void {
-    for (const socket of this.#sockets) socket.destroy();
-    this.#sockets.clear();
-  }
-
-  /** From now on nothing comes through, though the connections stand. */
-  hold(): void {
-    this.#held = true;
-  }
-
-  letGo(): void {
-    this.#held = false;
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.cut();
-    await new Promise((done) => this.#server.close(done));
-  }
-}
