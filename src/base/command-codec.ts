@@ -2,7 +2,18 @@
 import type { Reader, Writer } from './bytes.ts';
 import type { Command, ErrorCode, Result } from './operation.ts';
 
-const COMMANDS = ['get', 'set', 'cas', 'setxx', 'getset', 'add', 'append', 'delete'] as const;
+/** The order is stored: add at the end. */
+const COMMANDS = [
+  'get',
+  'set',
+  'cas',
+  'setxx',
+  'getset',
+  'add',
+  'append',
+  'delete',
+  'edit',
+] as const;
 
 export function writeCommand(w: Writer, command: Command): void {
   w.u8(COMMANDS.indexOf(command.f));
@@ -28,6 +39,7 @@ export function readCommand(r: Reader): Command {
     case 'setxx':
     case 'getset':
     case 'append':
+    case 'edit':
       return { f, key, value: r.kept() };
   }
 }

@@ -86,6 +86,7 @@ export type Bytes = Uint8Array;
  * | add | add `delta` to the decimal integer at the key (absent = 0), answer the sum | RMW |
  * | append | append the bytes of `value`, answer the length after, in bytes | RMW |
  * | delete | remove, answer 1 or 0 | RMW |
+ * | edit | change the collection at the key by the commands in `value`, answer their replies | RMW |
  */
 export type Command =
   | { readonly f: 'get'; readonly key: Key }
@@ -95,7 +96,11 @@ export type Command =
   | { readonly f: 'getset'; readonly key: Key; readonly value: Bytes }
   | { readonly f: 'add'; readonly key: Key; readonly delta: bigint }
   | { readonly f: 'append'; readonly key: Key; readonly value: Bytes }
-  | { readonly f: 'delete'; readonly key: Key };
+  | { readonly f: 'delete'; readonly key: Key }
+  | { readonly f: 'edit'; readonly key: Key; readonly value: Bytes };
+
+/** What workloads ask for. An `edit` is made by the replica whose client asks. */
+export type StringCommand = Exclude<Command, { f: 'edit' }>;
 
 /** Error prefixes of a replica. Whether each is definite: `outcomes.ts`, the only table. */
 export type ErrorCode =
@@ -112,7 +117,7 @@ export type ErrorCode =
 
 /** The answer of a replica to a `Command`. */
 export type Result =
-  /** get: the value; getset: the old one; setxx, cas when they wrote: the old one. */
+  /** get: the value; getset: the old one; setxx, cas when they wrote: the old one; edit: the replies. */
   | { readonly type: 'value'; readonly value: Bytes | null }
   /** set: done. */
   | { readonly type: 'done' }

@@ -7,7 +7,7 @@
  */
 import { base64Bytes, base64Text, exactText, utf8Bytes } from './encodings.ts';
 import { allocate } from './memory.ts';
-import type { Bytes, Command, Key, Op, Outcome, Result, Value } from './operation.ts';
+import type { Bytes, Key, Op, Outcome, Result, StringCommand, Value } from './operation.ts';
 import { outcomeOfError } from './outcomes.ts';
 
 export interface Wire {
@@ -27,7 +27,7 @@ export function keyOf(key: number | string, wire: Wire): Key {
 }
 
 /** The command that carries out an operation. Throws a `TypeError` on an operation no replica knows. */
-export function commandOf(op: Op, wire: Wire): Command {
+export function commandOf(op: Op, wire: Wire): StringCommand {
   const key = keyOf(op.key, wire);
   const bytes = (value: Value): Bytes => encodeValue(value, wire.valueBytes);
   switch (op.f) {

@@ -332,7 +332,7 @@ A replica that waits too long for a write to be settled repeats it with the same
 n3: k3 Invalid since 20 ms → INV k3 = 9, ts 4.1 (replay)
 
 RESP
-The protocol of Redis, which our replicas speak towards clients in its versions 2 and 3. So redis-cli and the Redis libraries connect as they are and use the usual commands on strings. Lists, expiry and transactions are refused with what to do instead; between replicas a binary protocol of our own is used.
+The protocol of Redis, which our replicas speak towards clients in its versions 2 and 3. So redis-cli and the Redis libraries connect as they are and use the usual commands on strings, lists, sets, hashes, sorted sets and streams, and redis-benchmark runs without flags. Expiry, scripts and transactions are refused with what to do instead; between replicas a binary protocol of our own is used.
 redis-cli -p 7101 set greeting hello
 
 RMW, read-modify-write, rmw

@@ -10,9 +10,10 @@ import type { Socket } from 'node:net';
 import { Writer } from '../base/bytes.ts';
 import { interpret } from '../wire/resp-interpret.ts';
 import { RequestParser } from '../wire/resp-request.ts';
-import { asDone, asString } from '../wire/resp-results.ts';
+import { asDone, asEdited, asString } from '../wire/resp-results.ts';
 import { errorOf, type Reply, RespError } from '../wire/resp.ts';
 import type { AnswerCommand } from './client-answers.ts';
+import { editOf } from './client-edits.ts';
 import {
   type ClientRequest,
   HostAnswer,
@@ -64,7 +65,7 @@ export class ClientConnection implements Listener {
   #head = 0;
   #submitting: Submitting | undefined;
   /** Number of commands under way, by `Order`. */
-  readonly #underWay = [0, 0, 0];
+  readonly #underWay = [0, 0, 0, 0];
   #waiting = false;
   #ending = false;
   /** True: the node knows that there is something to flush. */
@@ -158,8 +159,8 @@ export class ClientConnection implements Listener {
   }
 
   get #commandsUnderWay(): number {
-    const [reads, writes, updates] = this.#underWay as [number, number, number];
-    return reads + writes + updates;
+    const [reads, writes, edits, updates] = this.#underWay as [number, number, number, number];
+    return reads + writes + edits + updates;
   }
 
   get #full(): boolean {
@@ -211,6 +212,8 @@ export class ClientConnection implements Listener {
     switch (asked.kind) {
       case 'one':
         return this.#ask(new OneCommand(this, version, asked.command, asked.write));
+      case 'edit':
+        return this.#ask(new OneCommand(this, version, editOf(asked, version), asEdited));
       case 'many': {
         const pending = new ManyCommands(this, version, asked.commands, asked.write);
         this.#requests.push(pending);

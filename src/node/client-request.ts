@@ -21,15 +21,16 @@ export interface ClientRequest {
 }
 
 /**
- * Which commands on the same key may be under way together. Reads may overtake each other, and the machine keeps the
- * order of blind writes. All others have to wait: a read could overtake a write, or an update another that is tried
+ * Which commands on the same key may be under way together. Reads may overtake each other, the machine keeps the
+ * order of blind writes, and the host that of edits. All others have to wait: a read could overtake a write, or an update another that is tried
  * again.
  */
-export const ORDER = { read: 0, write: 1, update: 2, host: 3 } as const;
+export const ORDER = { read: 0, write: 1, edit: 2, update: 3, host: 4 } as const;
 export type Order = (typeof ORDER)[keyof typeof ORDER];
 
 export function orderOf(command: Command): Order {
   if (command.f === 'get') return ORDER.read;
+  if (command.f === 'edit') return ORDER.edit;
   return command.f === 'set' ? ORDER.write : ORDER.update;
 }
 

@@ -6,6 +6,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import type { Result } from '../base/operation.ts';
 import type { AnswerCommand } from './client-answers.ts';
 import { ClientConnection, type Submitter } from './client-connection.ts';
+import { EditRows } from './client-edits.ts';
 import type { ClientRequest } from './client-request.ts';
 import { type ClientSession, newSession } from './client-session.ts';
 import { type HostPort, listenOn, listenOnSocket } from './listen.ts';
@@ -40,6 +41,7 @@ export class ClientServer implements Submitter {
   readonly #servers: Server[] = [];
   readonly #connections = new Set<ClientConnection>();
   readonly #underWay = new UnderWay();
+  readonly #edits = new EditRows((row) => this.#toMachine(row));
   readonly #stalled = new Set<ClientConnection>();
   #dirty: ClientConnection[] = [];
   #lastSession = 0;
@@ -124,10 +126,15 @@ export class ClientServer implements Submitter {
   }
 
   hasRoom(): boolean {
-    return this.#underWay.size < MAX_UNDER_WAY;
+    return this.#underWay.size + this.#edits.size < MAX_UNDER_WAY;
   }
 
   submit(request: ClientRequest): void {
+    if (request.command.f === 'edit') this.#edits.add(request);
+    else this.#toMachine(request);
+  }
+
+  #toMachine(request: ClientRequest): void {
     this.#underWay.add(request);
     this.#options.onRequest(request);
   }

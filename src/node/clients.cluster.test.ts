@@ -88,7 +88,7 @@ describe('our own connection', () => {
       ['CONFIG RESETSTAT', 'OK'],
       ['ROLE', '[master :0 []]'],
       ['TIME', /^\[\d{10} \d+\]$/],
-      ['LPUSH l v', /^-ERR unknown command 'LPUSH': keys hold strings/],
+      ['BLPOP l 0', /^-ERR unknown command 'BLPOP': no command waits here/],
       ['DBSIZE', /^:\d+$/],
       ['RESET', 'RESET'],
       ['CLIENT GETNAME', 'nil'],
@@ -232,6 +232,14 @@ describe.skipIf(!hasTools)('redis-tools', () => {
     expect(await cli('-s', n3.socket, '--no-raw', 'EXISTS', 'cli', 'none')).toBe('(integer) 1');
     expect(await cli('-p', String(n1.port), 'COMMAND', 'DOCS', 'get')).toContain('summary');
   });
+
+  test('redis-benchmark runs all that it runs by default', async () => {
+    const { stdout } = await run('redis-benchmark', ['-p', String(n1.port), '-n', '1000', '--csv']);
+    for (const name of ['LPUSH', 'SPOP', 'HSET', 'ZPOPMIN', 'LRANGE_600', 'MSET'])
+      expect(stdout).toContain(`\n"${name}`);
+    await using other = await Connection.open(n3.port);
+    expect(await other.say('LLEN mylist')).toBe(':1000');
+  }, 120_000);
 
   test('redis-benchmark runs, pipelined and not, on one key and on many', async () => {
     const shapes = [

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Bytes } from '../base/operation.ts';
+import { packEdit } from '../wire/collections/edits.ts';
 import { type Evaluation, type Writing, evaluate } from './evaluate.ts';
 
 const LIMIT = 12;
@@ -8,7 +9,7 @@ const b = (text: string) => Buffer.from(text, 'latin1');
 const text = (bytes: Bytes | null) =>
   bytes === null ? null : Buffer.from(bytes).toString('latin1');
 
-type RmwCommand = Exclude<Writing, { f: 'set' }>;
+type RmwCommand = Exclude<Writing, { f: 'set' | 'edit' }>;
 
 /** What a replica should do, on strings and without a thought to speed. */
 function twin(command: RmwCommand, value: string | null): { next?: string | null; says: string } {
@@ -125,4 +126,17 @@ describe('errors in the words of Redis', () => {
       result: { type: 'error', code: 'ERR', message },
     });
   });
+});
+
+test('commands on strings leave a collection alone, and make none', () => {
+  const push = packEdit('rpush', [b('a')], { version: 2, nowMs: 0, chance: 0 });
+  const list = evaluate({ f: 'edit', key: 'k', value: push }, null, 100).next as Bytes;
+  for (const f of ['setxx', 'getset', 'append'] as const)
+    expect(evaluate({ f, key: 'k', value: b('v') }, list, 100)).toMatchObject({
+      next: undefined,
+      result: { code: 'WRONGTYPE' },
+    });
+  expect(
+    evaluate({ f: 'append', key: 'k', value: list.subarray(5) }, list.subarray(0, 5), 100),
+  ).toMatchObject({ next: undefined, result: { code: 'ERR' } });
 });

@@ -2,9 +2,12 @@
  * What an update makes of the present value: `f(value) → new value and answer`, or an answer alone, which makes it a
  * read (R-3.1).
  */
-import { latin1Bytes, latin1Text } from '../base/encodings.ts';
+import { latin1Bytes } from '../base/encodings.ts';
+import { int64Of } from '../base/int64.ts';
 import { joined, sameBytes } from '../base/memory.ts';
 import type { Bytes, Result, Command } from '../base/operation.ts';
+import { kindOf, MARKED_STRING, WRONG_KIND } from '../base/value-kind.ts';
+import { applyEdits } from '../wire/collections/edits.ts';
 import { DONE, failure } from './results.ts';
 
 /** Commands that may write. All but `set` depend on the present value. */
@@ -16,8 +19,12 @@ export interface Evaluation {
   readonly result: Result;
 }
 
-/** Evaluates a command on a value. `maxBytes` bounds what `append` may make. */
+const ON_STRINGS: ReadonlySet<Writing['f']> = new Set(['setxx', 'getset', 'add', 'append']);
+
+/** Evaluates a command on a value. `maxBytes` bounds what `append` and `edit` may make. */
 export function evaluate(command: Writing, value: Bytes | null, maxBytes: number): Evaluation {
+  if (value !== null && kindOf(value) !== undefined && ON_STRINGS.has(command.f))
+    return { next: undefined, result: failure('WRONGTYPE', WRONG_KIND) };
   switch (command.f) {
     case 'set':
       return { next: command.value, result: DONE };
@@ -39,11 +46,15 @@ export function evaluate(command: Writing, value: Bytes | null, maxBytes: number
       return value === null
         ? { next: undefined, result: { type: 'integer', value: 0n } }
         : { next: null, result: { type: 'integer', value: 1n } };
+    case 'edit': {
+      const { next, replies } = applyEdits(command.value, value, maxBytes);
+      return { next, result: { type: 'value', value: replies } };
+    }
   }
 }
 
 function add(value: Bytes | null, delta: bigint): Evaluation {
-  const present = value === null ? 0n : decimal(value);
+  const present = value === null ? 0n : int64Of(value);
   if (present === undefined) return error('value is not an integer or out of range');
   const sum = present + delta;
   if (BigInt.asIntN(64, sum) !== sum) return error('increment or decrement would overflow');
@@ -54,16 +65,8 @@ function append(value: Bytes | null, tail: Bytes, maxBytes: number): Evaluation 
   const length = (value?.length ?? 0) + tail.length;
   if (length > maxBytes) return error(`string exceeds maximum allowed size (${maxBytes} bytes)`);
   const next = value === null ? tail : joined([value, tail]);
+  if (kindOf(next) !== undefined) return error(MARKED_STRING);
   return { next, result: { type: 'integer', value: BigInt(length) } };
-}
-
-/** The 64-bit integer whose shortest decimal these bytes are, as Redis reads them. */
-function decimal(value: Bytes): bigint | undefined {
-  if (value.length === 0 || value.length > 20) return undefined;
-  const text = latin1Text(value);
-  if (!/^(0|-?[1-9]\d*)$/.test(text)) return undefined;
-  const n = BigInt(text);
-  return BigInt.asIntN(64, n) === n ? n : undefined;
 }
 
 function error(message: string): Evaluation {

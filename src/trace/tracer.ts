@@ -155,7 +155,8 @@ function commandText(command: Command): string {
     case 'add':
       return `add ${command.delta}`;
     case 'delete':
-      return 'delete';
+    case 'edit':
+      return command.f;
     case 'setxx':
     case 'getset':
     case 'append':

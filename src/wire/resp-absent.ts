@@ -3,20 +3,29 @@
  * their own. For a command that Redis does not know either, the error is that of Redis.
  */
 import { latin1Text } from '../base/encodings.ts';
+import type { Kind } from '../base/value-kind.ts';
+import { COLLECTION_COMMANDS } from './collections/collections.ts';
 
 const REASONS: readonly (readonly [why: string, names: string])[] = [
+  [only('list'), 'lpushx rpushx lset linsert lrem lpos'],
+  [only('set'), 'smismember srandmember sscan'],
+  [only('hash'), 'hmset hincrbyfloat hsetnx hstrlen hscan hrandfield'],
   [
-    'keys hold strings here, no lists, hashes, sets or streams (redis-benchmark: add -t ping,set,get,incr,mset)',
-    `lpush rpush lpushx rpushx lpop rpop lrange llen lindex lset linsert lrem ltrim lpos lmove lmpop
-    rpoplpush blpop brpop blmove blmpop brpoplpush sadd srem smembers sismember smismember scard spop
-    srandmember smove sinter sunion sdiff sinterstore sunionstore sdiffstore sintercard sscan hset hget
-    hmset hmget hgetall hdel hexists hkeys hvals hlen hincrby hincrbyfloat hsetnx hstrlen hscan
-    hrandfield zadd zrem zrange zrangebyscore zrangebylex zrevrange zrevrangebyscore zrank zrevrank
-    zscore zmscore zcard zcount zlexcount zincrby zpopmin zpopmax bzpopmin bzpopmax zmpop bzmpop
-    zremrangebyrank zremrangebyscore zremrangebylex zunion zinter zdiff zunionstore zinterstore
-    zdiffstore zrandmember zrangestore zscan xadd xread xreadgroup xrange xrevrange xlen xdel xtrim
-    xgroup xack xclaim xautoclaim xpending xinfo geoadd geopos geodist geosearch geohash georadius
-    pfadd pfcount pfmerge sort sort_ro`,
+    only('zset'),
+    `zrangebyscore zrangebylex zrevrange zrevrangebyscore zrank zrevrank zmscore zcount zlexcount zincrby
+    zremrangebyrank zremrangebyscore zremrangebylex zrandmember zscan`,
+  ],
+  [
+    only('stream'),
+    'xread xreadgroup xrevrange xdel xtrim xgroup xack xclaim xautoclaim xpending xinfo',
+  ],
+  [
+    'no command waits here: pop without B, and ask again',
+    'blpop brpop blmove blmpop brpoplpush bzpopmin bzpopmax bzmpop',
+  ],
+  [
+    'keys hold strings, lists, sets, hashes, sorted sets and streams here',
+    'geoadd geopos geodist geosearch geohash georadius pfadd pfcount pfmerge',
   ],
   [
     'keys do not expire here',
@@ -41,7 +50,9 @@ const REASONS: readonly (readonly [why: string, names: string])[] = [
   ],
   [
     'a command changes one key at a time here, or each by itself',
-    'msetnx rename renamenx copy move bitop lcs',
+    `msetnx rename renamenx copy move bitop lcs lmove lmpop rpoplpush smove sinter sunion sdiff sinterstore
+    sunionstore sdiffstore sintercard zmpop zunion zinter zdiff zunionstore zinterstore zdiffstore zrangestore
+    sort sort_ro`,
   ],
   [
     'GET the value, and write the new one with SET key new IFEQ old',
@@ -52,6 +63,11 @@ const REASONS: readonly (readonly [why: string, names: string])[] = [
     'wait waitaof replicaof slaveof psync sync failover',
   ],
 ];
+
+function only(kind: Kind): string {
+  const known = [...COLLECTION_COMMANDS.values()].filter((command) => command.kind === kind);
+  return `a ${kind} has ${known.map(({ name }) => name.toUpperCase()).join(', ')} here`;
+}
 
 const WHY: ReadonlyMap<string, string> = new Map(
   REASONS.flatMap(([why, names]) => names.split(/\s+/).map((name) => [name, why] as const)),

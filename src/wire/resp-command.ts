@@ -5,11 +5,11 @@
  */
 import { latin1Bytes } from '../base/encodings.ts';
 import { sameBytes } from '../base/memory.ts';
-import type { Bytes, Command, ErrorCode, Result } from '../base/operation.ts';
+import type { Bytes, ErrorCode, Result, StringCommand } from '../base/operation.ts';
 import { type Reply, RespError } from './resp.ts';
 
 /** The request that carries out a command. */
-export function argsOf(command: Command): (string | Uint8Array)[] {
+export function argsOf(command: StringCommand): (string | Uint8Array)[] {
   const key = latin1Bytes(command.key);
   switch (command.f) {
     case 'get':
@@ -37,7 +37,7 @@ export function argsOf(command: Command): (string | Uint8Array)[] {
  * The result in a reply to `argsOf(command)`. An error keeps its prefix, known or not: `outcomes.ts` decides what it
  * means. Throws a `RespError` for a reply that such a request cannot get.
  */
-export function resultOf(command: Command, reply: Reply): Result {
+export function resultOf(command: StringCommand, reply: Reply): Result {
   if (reply.type === 'error')
     return { type: 'error', code: reply.code as ErrorCode, message: reply.message };
   switch (command.f) {
@@ -67,12 +67,12 @@ export function resultOf(command: Command, reply: Reply): Result {
   }
 }
 
-function stringOf(command: Command, reply: Reply): Bytes | null {
+function stringOf(command: StringCommand, reply: Reply): Bytes | null {
   if (reply.type === 'null') return null;
   if (reply.type === 'bulk') return reply.value;
   throw unexpected(command, reply);
 }
 
-function unexpected(command: Command, reply: Reply): RespError {
+function unexpected(command: StringCommand, reply: Reply): RespError {
   return new RespError(`a reply of type ${reply.type} to ${argsOf(command)[0]}`);
 }

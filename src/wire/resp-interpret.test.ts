@@ -1,7 +1,7 @@
 import { utf8Text } from '../base/encodings.ts';
 import { describe, expect, test } from 'vitest';
 import { Writer } from '../base/bytes.ts';
-import type { Command, Result } from '../base/operation.ts';
+import type { Command, Result, StringCommand } from '../base/operation.ts';
 import { argsOf, resultOf } from './resp-command.ts';
 import { interpret } from './resp-interpret.ts';
 import { ReplyParser } from './resp.ts';
@@ -79,8 +79,8 @@ describe('what a request asks of the machine', () => {
   test.each([
     ['NOPE a', "ERR unknown command 'NOPE', with args beginning with: 'a' "],
     [
-      'LPUSH l v',
-      expect.stringMatching(/^ERR unknown command 'LPUSH': .*no lists.*-t ping,set,get/),
+      'LINSERT l BEFORE a b',
+      expect.stringMatching(/^ERR unknown command 'LINSERT': a list has LPUSH, RPUSH, /),
     ],
     ['expire k 10', "ERR unknown command 'expire': keys do not expire here"],
     ['CLUSTER INFO', 'ERR This instance has cluster support disabled'],
@@ -178,7 +178,7 @@ describe('what a client is answered', () => {
 test('client and server mean the same: each command and result comes through unchanged', () => {
   const key = '\u00ffkey';
   const v = bytes('v');
-  const pairs: [Command, Result[]][] = [
+  const pairs: [StringCommand, Result[]][] = [
     [{ f: 'get', key }, [value(null), value('x')]],
     [{ f: 'set', key, value: v }, [{ type: 'done' }]],
     [

@@ -3,11 +3,15 @@
  * Requests on several keys are split into one command for each key; each is atomic, but not all together.
  */
 import { latin1Text } from '../base/encodings.ts';
+import { int64Of } from '../base/int64.ts';
 import { keep } from '../base/memory.ts';
 import type { Command, Key } from '../base/operation.ts';
+import { kindOf, MARKED_STRING } from '../base/value-kind.ts';
+import { COLLECTION_COMMANDS } from './collections/collections.ts';
 import { unknownCommand } from './resp-absent.ts';
 import {
   asAllDone,
+  asCollection,
   asDone,
   asFlag,
   asInteger,
@@ -22,12 +26,20 @@ import {
   type WriteResult,
   type WriteResults,
 } from './resp-results.ts';
+import { MAX_BULK_BYTES } from './resp.ts';
 import { setOptions } from './resp-set.ts';
 import { COMMANDS, TRANSACTION_WORDS } from './resp-table.ts';
 
 export type Asked =
   | { readonly kind: 'one'; readonly command: Command; readonly write: WriteResult }
   | { readonly kind: 'many'; readonly commands: readonly Command[]; readonly write: WriteResults }
+  /** A change of a collection. `args` are those behind the key. */
+  | {
+      readonly kind: 'edit';
+      readonly name: string;
+      readonly key: Key;
+      readonly args: readonly Uint8Array[];
+    }
   /** The host answers: `name` in lower case, arguments without it. */
   | { readonly kind: 'host'; readonly name: string; readonly args: readonly Uint8Array[] }
   /** Refused; the text begins with its prefix. */
@@ -65,7 +77,9 @@ function entryOf(name: string): Entry | undefined {
     name: lower,
     arity,
     interpret:
-      KEY_COMMANDS[lower] ?? ((args) => ({ kind: 'host', name: lower, args: args.slice(1) })),
+      KEY_COMMANDS[lower] ??
+      onCollection(lower) ??
+      ((args) => ({ kind: 'host', name: lower, args: args.slice(1) })),
   };
   entries.set(name, entry);
   return entry;
@@ -94,6 +108,18 @@ const KEY_COMMANDS: Readonly<Record<string, Interpret>> = {
   mset: interpretMset,
 };
 
+function onCollection(name: string): Interpret | undefined {
+  const command = COLLECTION_COMMANDS.get(name);
+  if (command === undefined) return undefined;
+  return (all) => {
+    const args = all.slice(2).map((arg) => keep(arg));
+    if (command.does === 'reads') return read(all, asCollection(command, args));
+    if (args.reduce((sum, { length }) => sum + length, 0) > MAX_BULK_BYTES)
+      return refuse(`ERR the arguments of '${name}' have at most ${MAX_BULK_BYTES} bytes together`);
+    return { kind: 'edit', name, key: keyAt(all, 1), args };
+  };
+}
+
 function keyAt(args: readonly Uint8Array[], at: number): Key {
   return latin1Text(args[at] as Uint8Array);
 }
@@ -104,7 +130,12 @@ function pairAt(args: readonly Uint8Array[], at: number): { key: Key; value: Uin
 }
 
 function one(command: Command, write: WriteResult): Asked {
-  return { kind: 'one', command, write };
+  return isMarked(command) ? refuse(`ERR ${MARKED_STRING}`) : { kind: 'one', command, write };
+}
+
+/** True: it would write a string that is then taken for a collection. */
+function isMarked(command: Command): boolean {
+  return 'value' in command && kindOf(command.value) !== undefined;
 }
 
 function eachKey(args: readonly Uint8Array[], f: 'get' | 'delete'): Command[] {
@@ -127,7 +158,7 @@ function countPresent(args: readonly Uint8Array[]): Asked {
 
 /** `GETRANGE key start end`: both ends are included; negative numbers count from the end. */
 function interpretGetRange(args: readonly Uint8Array[]): Asked {
-  const [start, end] = [int64At(args, 2), int64At(args, 3)];
+  const [start, end] = args.slice(2).map(int64Of);
   if (start === undefined || end === undefined) return refuse(NOT_INTEGER);
   return read(args, asPart(Number(start), Number(end)));
 }
@@ -136,6 +167,7 @@ function interpretMset(args: readonly Uint8Array[]): Asked {
   if (args.length % 2 === 0) return refuse("ERR wrong number of arguments for 'mset' command");
   const commands: Command[] = [];
   for (let at = 1; at < args.length; at += 2) commands.push({ f: 'set', ...pairAt(args, at) });
+  if (commands.some(isMarked)) return refuse(`ERR ${MARKED_STRING}`);
   return { kind: 'many', commands, write: asAllDone };
 }
 
@@ -162,18 +194,10 @@ function add(args: readonly Uint8Array[], delta: bigint): Asked {
 }
 
 function addArgument(args: readonly Uint8Array[], sign: bigint): Asked {
-  const amount = int64At(args, 2);
+  const amount = int64Of(args[2] as Uint8Array);
   if (amount === undefined) return refuse(NOT_INTEGER);
   if (sign < 0n && amount === MIN_INT64) return refuse('ERR decrement would overflow');
   return add(args, sign * amount);
-}
-
-/** Undefined: it is no 64-bit integer in the form that Redis accepts. */
-function int64At(args: readonly Uint8Array[], at: number): bigint | undefined {
-  const text = latin1Text(args[at] as Uint8Array);
-  if (!/^(0|-?[1-9]\d{0,18})$/.test(text)) return undefined;
-  const number = BigInt(text);
-  return BigInt.asIntN(64, number) === number ? number : undefined;
 }
 
 function refuse(message: string): Asked {

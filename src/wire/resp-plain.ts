@@ -5,6 +5,7 @@
 import { keep } from '../base/memory.ts';
 import type { Command } from '../base/operation.ts';
 import { textOf } from '../base/short-text.ts';
+import { kindOf } from '../base/value-kind.ts';
 
 const CR = 13;
 const LF = 10;
@@ -34,7 +35,7 @@ export class PlainReader {
       return { f: 'get', key: textOf(bytes, keyStart, keyEnd) };
     }
     const valueEnd = this.#argument(bytes, keyEnd + 2);
-    if (valueEnd < 0) return undefined;
+    if (valueEnd < 0 || kindOf(bytes, this.#start) !== undefined) return undefined;
     this.end = valueEnd + 2;
     const key = textOf(bytes, keyStart, keyEnd);
     return { f: 'set', key, value: keep(bytes, this.#start, valueEnd) };

@@ -1,6 +1,13 @@
 /** Writes results of the machine as replies to clients. */
 import type { Writer } from '../base/bytes.ts';
 import type { Bytes, Result } from '../base/operation.ts';
+import { kindOf } from '../base/value-kind.ts';
+import {
+  carryOut,
+  type CollectionCommand,
+  entriesOf,
+  WRONG_TYPE,
+} from './collections/collections.ts';
 import type { RespVersion } from './resp.ts';
 import {
   writeArray,
@@ -9,6 +16,7 @@ import {
   writeInteger,
   writeNull,
   writeOk,
+  writeReply,
   writeSimple,
 } from './resp-write.ts';
 
@@ -34,7 +42,8 @@ export const asString: WriteResult = (w, result, version) => {
   if (result.type !== 'value' && result.type !== 'mismatch') return writeOther(w, result);
   const value = result.type === 'value' ? result.value : result.observed;
   if (value === null) writeNull(w, version);
-  else writeBulk(w, value);
+  else if (kindOf(value) === undefined) writeBulk(w, value);
+  else writeReply(w, WRONG_TYPE, version);
 };
 
 export const asInteger: WriteResult = (w, result) => {
@@ -48,22 +57,50 @@ export const asFlag: WriteResult = (w, result) => {
   else writeOther(w, result);
 };
 
+type WriteValue = (w: Writer, value: Bytes | null, version: RespVersion) => void;
+
 /** What a command tells of the value that it read; null: there is none. */
-function ofValue(write: (w: Writer, value: Bytes | null) => void): WriteResult {
-  return (w, result) => {
-    if (result.type === 'value') write(w, result.value);
+function ofValue(write: WriteValue): WriteResult {
+  return (w, result, version) => {
+    if (result.type === 'value') write(w, result.value, version);
     else writeOther(w, result);
   };
 }
 
-export const asLength = ofValue((w, value) => writeInteger(w, value?.length ?? 0));
-export const asType = ofValue((w, value) => writeSimple(w, value === null ? 'none' : 'string'));
+/** The same, of a string alone. */
+function ofString(write: WriteValue): WriteResult {
+  return ofValue((w, value, version) => {
+    if (isCollection(value)) writeReply(w, WRONG_TYPE, version);
+    else write(w, value, version);
+  });
+}
+
+function isCollection(value: Bytes | null): boolean {
+  return value !== null && kindOf(value) !== undefined;
+}
+
+/** What a command that reads a collection finds in the value. */
+export function asCollection(command: CollectionCommand, args: readonly Bytes[]): WriteResult {
+  return ofValue((w, value, version) => {
+    const entries = entriesOf(command.kind, value);
+    const reply = entries && carryOut(command, entries, args, { version, nowMs: 0, chance: 0 });
+    writeReply(w, reply ?? WRONG_TYPE, version);
+  });
+}
+
+/** The reply to an edit comes in RESP. */
+export const asEdited = ofValue((w, reply) => w.raw(reply as Bytes));
+
+export const asLength = ofString((w, value) => writeInteger(w, value?.length ?? 0));
+export const asType = ofValue((w, value) =>
+  writeSimple(w, value === null ? 'none' : (kindOf(value) ?? 'string')),
+);
 /** −1, since no key expires; −2 if there is no such key. */
 export const asNoExpiry = ofValue((w, value) => writeInteger(w, value === null ? -2 : -1));
 
 /** The bytes from `start` to `end`, both included; negative numbers count from the end. */
 export function asPart(start: number, end: number): WriteResult {
-  return ofValue((w, value) => {
+  return ofString((w, value) => {
     const bytes = value ?? new Uint8Array();
     const place = (at: number): number => Math.max(0, at < 0 ? at + bytes.length : at);
     const isBefore = end < -bytes.length;
@@ -75,7 +112,10 @@ export const asStrings: WriteResults = (w, results, version) => {
   const failed = results.find((r) => r.type === 'error');
   if (failed !== undefined) return writeOther(w, failed);
   writeArray(w, results.length);
-  for (const result of results) asString(w, result, version);
+  for (const result of results) {
+    if (result.type === 'value' && isCollection(result.value)) writeNull(w, version);
+    else asString(w, result, version);
+  }
 };
 
 export const asPresent: WriteResults = (w, results) => {

@@ -2,6 +2,8 @@
  * The commands that a replica knows, with arity and keys as `COMMAND` reports them, and a line for `COMMAND DOCS`. Any
  * command that is not in this list is unknown.
  */
+import { COLLECTION_COMMANDS, type CollectionCommand } from './collections/collections.ts';
+
 export interface CommandInfo {
   readonly name: string;
   /** Number of arguments, the name included; negative: at least so many. */
@@ -40,7 +42,7 @@ const ROWS: readonly CommandInfo[] = [
     ['unlink', -2, 'write fast', 'Removes keys, as DEL does.', ALL_KEYS],
     ['exists', -2, 'readonly fast', 'Counts those of the keys that exist.', ALL_KEYS],
     ['touch', -2, 'readonly fast', 'Counts keys, as EXISTS does.', ALL_KEYS],
-    ['type', 2, 'readonly fast', 'Answers string, or none.'],
+    ['type', 2, 'readonly fast', 'Answers string, list, set, hash, zset, stream, or none.'],
     ['ttl', 2, 'readonly fast', 'Answers -1, as no key expires, or -2: no key.'],
     ['pttl', 2, 'readonly fast', 'Answers what TTL does.'],
   ]),
@@ -55,6 +57,7 @@ const ROWS: readonly CommandInfo[] = [
     ['mget', -2, 'readonly fast', 'Answers the values of keys, each read by itself.', ALL_KEYS],
     ['mset', -3, 'write denyoom', 'Sets keys, each by itself: not atomic.', [1, -1, 2]],
   ]),
+  ...[...COLLECTION_COMMANDS.values()].map(onCollection),
   ...commands('connection', NO_KEYS, [
     ['ping', -1, 'fast', 'Answers PONG, or its argument.'],
     ['echo', 2, 'fast', 'Answers its argument.'],
@@ -90,6 +93,18 @@ function commands(group: string, usual: Keys, rows: readonly Row[]): CommandInfo
   return rows.map(([name, arity, flags, summary, keys = usual]) => {
     return { name, arity, flags: flags.split(' '), keys, group, summary };
   });
+}
+
+function onCollection({ name, arity, kind, does, summary }: CollectionCommand): CommandInfo {
+  const flags = { reads: ['readonly'], adds: ['write', 'denyoom'], removes: ['write'] }[does];
+  return {
+    name,
+    arity,
+    flags,
+    keys: ONE_KEY,
+    group: kind === 'zset' ? 'sorted-set' : kind,
+    summary,
+  };
 }
 
 /** By name, in lower case. */

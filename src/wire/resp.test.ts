@@ -2,7 +2,7 @@ import { latin1Text } from '../base/encodings.ts';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Writer } from '../base/bytes.ts';
-import type { Command, Result } from '../base/operation.ts';
+import type { Result, StringCommand } from '../base/operation.ts';
 import { argsOf, resultOf } from './resp-command.ts';
 import { encodeRequest, MAX_BULK_BYTES, type Reply, ReplyParser, RespError } from './resp.ts';
 import { replyOf, writeReply } from './resp-write.ts';
@@ -144,7 +144,7 @@ const bytes = (text: string): Buffer => Buffer.from(text);
 const key = 'k\u00ff';
 
 describe('commands of a client', () => {
-  const spoken: [Command, string][] = [
+  const spoken: [StringCommand, string][] = [
     [{ f: 'get', key }, 'GET K'],
     [{ f: 'set', key, value: bytes('v') }, 'SET K v'],
     [{ f: 'cas', key, expected: bytes('o'), value: bytes('v') }, 'SET K v IFEQ o GET'],
@@ -167,9 +167,9 @@ describe('commands of a client', () => {
     );
   });
 
-  const cas: Command = { f: 'cas', key, expected: bytes('o'), value: bytes('v') };
-  const fresh: Command = { f: 'cas', key, expected: null, value: bytes('v') };
-  const heard: [Command, Reply, Result][] = [
+  const cas: StringCommand = { f: 'cas', key, expected: bytes('o'), value: bytes('v') };
+  const fresh: StringCommand = { f: 'cas', key, expected: null, value: bytes('v') };
+  const heard: [StringCommand, Reply, Result][] = [
     [{ f: 'get', key }, { type: 'null' }, { type: 'value', value: null }],
     [{ f: 'get', key }, replyOf('x'), { type: 'value', value: bytes('x') }],
     [{ f: 'set', key, value: bytes('v') }, { type: 'simple', text: 'OK' }, { type: 'done' }],

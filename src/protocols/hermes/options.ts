@@ -21,7 +21,10 @@ export const HERMES_OPTIONS = {
   eagerReplays: { default: 64, about: 'keys replayed at a time after a view change; 0: none' },
   chunkKeys: { default: 512, about: 'keys that a joining node is sent at a time' },
   suspectAfter: { default: 5, about: 'unanswered retransmissions before a peer is suspected' },
-  maxValueBytes: { default: 8 * 1024 * 1024, about: 'longest value that append may make' },
+  maxValueBytes: {
+    default: 8 * 1024 * 1024,
+    about: 'longest value that append, or an edit of a collection, may make',
+  },
 } as const;
 
 type Name = keyof typeof HERMES_OPTIONS;
