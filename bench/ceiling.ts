@@ -2,7 +2,7 @@
  * How fast plain JavaScript can turn a history into columns: what a reader is to be compared with. Names of fields are
  * told by their length and a letter, words by a hash of their bytes; nothing is checked, paired or judged.
  *
- *     node bench/ceiling.ts FILE      JSON lines, or EDN with one event a line
+ *     node bench/ceiling.ts FILE      JSON lines, or EDN with one event a line; no map in an event
  */
 import { openSync, readSync } from 'node:fs';
 

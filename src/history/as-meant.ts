@@ -2,12 +2,13 @@
 import type { History } from './event.ts';
 import type { ReadHistory } from './history-parser.ts';
 import { type Independent, splitKeys, withoutVersions } from './independent.ts';
-import { withKeyPairs } from './key-forms.ts';
+import { refuseSetsByName, withKeyPairs } from './key-forms.ts';
 import { withAnswers, withShortNames } from './known-names.ts';
 import { withoutAbsenceWords } from './not-found.ts';
 import { isTxnKind } from './packed/txns.ts';
 import { inOneForm } from './same-text.ts';
 import { withMapsAsTransactions, withMicroNames, withoutOuterKeys } from './txn-forms.ts';
+import { withStepsJoined } from './txn-steps.ts';
 
 interface Asked {
   /** Default: no where a header of ours stands, else auto. */
@@ -53,6 +54,7 @@ export function asMeant(
   if (isOpen && independent !== 'no') take(withKeyPairs(history));
   const mayBeTxns =
     isOpen && (model === undefined || model === 'multi-register' || isTxnKind(model));
+  if (!headed) take(withStepsJoined(history, mayBeTxns));
   if (mayBeTxns) take(withMapsAsTransactions(history) ?? withMicroNames(history));
   const outer =
     mayBeTxns && independent !== 'no'
@@ -61,6 +63,7 @@ export function asMeant(
   take(outer);
   const keyed = splitKeys(history, outer ? 'no' : (independent ?? (headed ? 'no' : 'auto')));
   take({ history: keyed.history, ...(keyed.inDoubt === true && { note: PAIRS }) });
+  if (isOpen) refuseSetsByName(history);
   const plain = foreign ? withoutVersions(history) : undefined;
   take(plain && { history: plain, note: 'values are [version value]: versions are not judged' });
   const absent = isOpen ? withoutAbsenceWords(history, JSON.stringify(initial)) : undefined;

@@ -1,5 +1,6 @@
 /** Keys that stand in the values in another way than Jepsen's `[key value]`. Only all invocations together tell. */
 import type { Value } from '../base/operation.ts';
+import { UserError } from '../base/user-error.ts';
 import { casPair } from './customs.ts';
 import type { History, HistoryEvent } from './event.ts';
 import { asPair } from './independent.ts';
@@ -68,6 +69,22 @@ function namedPair({ value }: HistoryEvent): Pair | undefined {
     return typeof other[0] === 'string' && VALUE.test(other[0]) ? [key[1], other[1]] : undefined;
   const both = casPair([other, ...more]);
   return both && [key[1], both as Pair];
+}
+
+/** Throws a `UserError` where single elements are added and a read shows a map of sets, as one for each node. */
+export function refuseSetsByName({ events }: History): void {
+  const isByName = ({ f, type, value }: HistoryEvent): boolean =>
+    f === 'read' &&
+    type === 'ok' &&
+    fieldsOf(value)?.every(([, set]) => Array.isArray(set)) === true;
+  const isOfSet = ({ f, value }: HistoryEvent): boolean =>
+    f === 'read' || (f === 'add' && !Array.isArray(value));
+  const read = events.every(isOfSet) ? events.find(isByName) : undefined;
+  if (read === undefined || events.every(({ f }) => f === 'read')) return;
+  throw new UserError(
+    `the read of event ${read.index} shows a map of sets, but single elements are added.`,
+    'If each is the set of a node, record a read for each; else give a model of yours: --model ./mine.ts.',
+  );
 }
 
 /** The fields of a map, which is a list of pairs here; undefined: it is none, or empty. */

@@ -63,18 +63,23 @@ export function withoutOuterKeys(
   };
 }
 
+function isMap(value: Value): boolean {
+  return Array.isArray(value) && itemsOf(value).every(isNamed);
+}
+
 /**
  * Maps of keys, as transactions: writes hold `{:x 1 :y 2}`, and reads ask with `{:x nil}`. Undefined: reads ask with
- * nothing, and the map is the value of one register.
+ * nothing, and the map is the value of one register; or one is answered with what is no map.
  */
 export function withMapsAsTransactions(
   history: History,
 ): { readonly history: History; readonly note: string } | undefined {
   const fits = ({ type, f, key, value }: HistoryEvent): boolean =>
-    type !== 'invoke' ||
-    (key === undefined &&
-      (f === 'write' || f === 'read') &&
-      fieldsOf(value)?.every(([, held]) => f === 'write' || held === null) === true);
+    type === 'invoke'
+      ? key === undefined &&
+        (f === 'write' || f === 'read') &&
+        fieldsOf(value)?.every(([, held]) => f === 'write' || held === null) === true
+      : type !== 'ok' || f !== 'read' || value === null || isMap(value);
   const { events } = history;
   if (!events.every(fits) || !events.some(({ f }) => f === 'read')) return undefined;
   const asked = new Map<HistoryEvent['process'], readonly Pair[]>();

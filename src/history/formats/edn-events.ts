@@ -97,6 +97,8 @@ export class EdnEvents {
   #event(form: Edn, text: string): void {
     const record = ednRecord(form);
     if (this.#hasMore && record?.['type'] === undefined) return;
+    // What Jepsen's generators hand out beside operations.
+    if (record?.['type'] === 'log' || record?.['type'] === 'sleep') return;
     if (record === undefined)
       return this.#fields.sink.refuse('this is no map; every event is one.', text, this.#line);
     this.#fields.record(record, text, this.#line);

@@ -3,7 +3,7 @@
  *
  * Total: whatever the text, the answer is a form, "the text ends inside a form", or an `EdnError` with
  * the place. What a history's `Value` cannot hold is brought to the nearest thing that it can:
- * keywords and symbols become strings without their colon, sets become lists, maps lists of pairs,
+ * keywords and symbols become strings without their colon, sets become sorted lists, maps lists of pairs,
  * integers beyond 2^53 and ratios their digits as strings. Tags (`#inst`, records, `#object`) give way to
  * what they tag.
  */
@@ -188,7 +188,7 @@ export class EdnReader {
     this.at++;
     const c = this.#text[this.at];
     if (c === undefined) throw new Incomplete();
-    if (c === '{') return this.#list('}', depth);
+    if (c === '{') return inOneOrder(this.#list('}', depth));
     if (c === '_') {
       this.at++;
       this.#form(depth + 1);
@@ -289,6 +289,14 @@ function pairsOf({ items }: EdnMap): Value {
   for (let i = 0; i < items.length; i += 2)
     pairs.push([ednValue(items[i] as Edn), ednValue(items[i + 1] as Edn)]);
   return pairsByName(pairs);
+}
+
+/** The members of a set, which whoever wrote it may name in any order. */
+function inOneOrder(members: readonly Edn[]): readonly Edn[] {
+  if (members.every((member) => typeof member === 'number'))
+    return members.toSorted((a, b) => a - b);
+  const named = members.map((member) => [JSON.stringify(ednValue(member)), member] as const);
+  return pairsByName(named).map(([, member]) => member);
 }
 
 /** A map as a value: whoever wrote it may name its fields in any order. */

@@ -24,6 +24,7 @@ const FIELDS = {
   error: ['error'],
   index: ['index'],
   run: ['run'],
+  txn: [],
   date: [],
 } as const;
 export type Field = keyof typeof FIELDS;
@@ -48,6 +49,7 @@ const ALSO: Readonly<Partial<Record<Field, RegExp>>> = {
   time: /^(?:nanotime|datetime|date)$/,
   date: /^(?:date|day)$/,
   run: /^(?:run|test|testrun|trial|experiment|seed|iteration|round|repetition|rep)(?:id|no|number|name)?$/,
+  txn: /^(?:txn|transaction)(?:id|no|number)?$|^tx(?:id|no|number)$/,
   node: /^(?:node|server|replica|host)(?:id|name|no|number)$/,
   error:
     /^(?:err|exception|failure|message|errormessage|errmsg|errno|err(?:or)?code|sqlstate|exit(?:code|status)|returncode|rc|failed|timeout|timedout|aborted|crashed)$/,
@@ -169,14 +171,15 @@ export function columnsOf(
 }
 
 function missing(columns: Columns, names: readonly string[], isLater: boolean): string | undefined {
-  const { start, end, duration, value, result } = columns;
-  // Operations with both of their times need nobody who did them.
+  const { start, end, duration, value, result, txn } = columns;
+  // Operations with both of their times need nobody who did them; steps of transactions not even times.
   const alone =
-    start !== undefined && (end ?? duration) !== undefined && (value ?? result) !== undefined;
+    txn !== undefined ||
+    (start !== undefined && (end ?? duration) !== undefined && (value ?? result) !== undefined);
   for (const field of ['process', 'f'] as const)
     if (columns[field] === undefined && !(field === 'f' ? isLater : alone))
       return `no column is known to be the ${field === 'f' ? 'operation' : field}: say which with --map ${field}=COLUMN; there are ${names.join(', ')}.`;
-  return columns.type === undefined && columns.start === undefined
+  return (columns.type ?? start ?? txn) === undefined
     ? 'no column says what each row is: --map type=COLUMN (invoke, ok, fail, info), or --map start=COLUMN,end=COLUMN for one row per operation.'
     : undefined;
 }

@@ -4,6 +4,7 @@ import type { Shown } from './day-clock.ts';
 import { type Operation, type Place, type Row, inTime, pairedByTime } from './in-time.ts';
 import { type Moment, compareMoments, passed, sinceFirst } from './moments.ts';
 import type { RecordSink } from './record-sink.ts';
+import { ASKING } from './row-record.ts';
 import { type Ran, type RunColumn, areAnew, partRuns } from './row-runs.ts';
 import type { RowTimes } from './row-times.ts';
 
@@ -25,6 +26,7 @@ export class RowOrder {
     this.#anew();
     this.#newestFirst();
     if (runs !== undefined) this.#part(runs);
+    if (this.#areStepsAlone) return this.#allAtOnce();
     const [first] = this.operations;
     if (first !== undefined) {
       this.#lookAtEnds(first);
@@ -99,6 +101,28 @@ export class RowOrder {
       events: end === undefined ? [invoke] : [invoke, end],
     }));
     return [...events, ...operations];
+  }
+
+  /** Are the rows steps of transactions, of which only the ends are told? */
+  get #areStepsAlone(): boolean {
+    const { events } = this;
+    return (
+      events.some(({ record }) => 'txn' in record) &&
+      events.every(({ record }) => record['type'] !== 'invoke')
+    );
+  }
+
+  /** Nothing says when they began: all are open at once. */
+  #allAtOnce(): void {
+    this.#sink.note(
+      'no row says when it began: nothing is known of the order of transactions in time, nor within a client',
+    );
+    for (const [process, { record, text, line }] of this.events.entries()) {
+      const value = ASKING.has(String(record['f'])) ? null : record['value'];
+      this.#sink.record({ ...record, process, type: 'invoke', value }, text, line);
+    }
+    for (const [process, { record, text, line }] of this.events.entries())
+      this.#sink.record({ ...record, process }, text, line);
   }
 
   #asTheyStand(): void {

@@ -54,11 +54,12 @@ export function toldBy(result: unknown, f: string): string | undefined {
 
 /** What every event of a row has. */
 export function common(of: Cells, type: string | undefined): Json {
-  const [f, key, node, error] = [of('f'), of('key'), of('node'), of('error')];
+  const [f, key, node, error, txn] = [of('f'), of('key'), of('node'), of('error'), of('txn')];
   const name = typeof f === 'string' ? f.trim().toLowerCase() : f;
   const record: Json = { process: of('process'), type, f: name, value: null };
   if (key !== null) record['key'] = typeof key === 'object' ? JSON.stringify(key) : key;
   if (node !== null) record['node'] = worded(node);
+  if (txn !== null && f !== 'txn') record['txn'] = txn;
   if (error !== null) record['error'] = worded(error);
   return record;
 }

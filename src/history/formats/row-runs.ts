@@ -1,4 +1,5 @@
 /** Several runs in one table: each begins anew, so its keys and its clients are its own. */
+import type { HistoryEvent } from '../event.ts';
 import type { Shown } from './day-clock.ts';
 import type { Columns } from './fields.ts';
 import { compareMoments } from './moments.ts';
@@ -46,6 +47,8 @@ export function partRuns(rows: readonly Ran[]): void {
     for (const event of run === null ? [] : events) {
       const { key, process } = event;
       event['key'] = key === undefined ? `run ${run}` : `${worded(key)} of run ${run}`;
+      const txn = event['txn'] as HistoryEvent['txn'];
+      if (txn !== undefined) event['txn'] = { ...txn, name: `${txn.name} of run ${run}` };
       if (process !== 'nemesis') event['process'] = `${worded(process)} of run ${run}`;
     }
 }

@@ -38,8 +38,6 @@ const SUCCESS = /^:?(?:ok|success|true|2\d\d$)/i;
 
 const SUM = /^(?:(?:grand )?total|sum|average):?$/i;
 
-const TXN = /^(?:txn?|transaction)[ _-]?(?:id|no|number)?$/i;
-
 interface Given extends Timed, Told {
   readonly cells: readonly unknown[];
 }
@@ -56,6 +54,8 @@ export class Rows {
   /** What each process does: its ends may not say that again. */
   readonly #doing = new Map<unknown, unknown>();
   #isJepsens = false;
+  /** Rows may be steps of transactions. */
+  #hasSteps = false;
   /** 1 and 0 say whether it succeeded. */
   #truth = false;
   /** Operations that were taken; those of nobody known; those that say in their own way that they did not end. */
@@ -83,12 +83,6 @@ export class Rows {
     this.#truth = isTruth(names[outcome ?? type ?? -1] ?? '');
     this.runs.named(names, columns);
     this.#times.named(names, columns);
-    const taken = Object.values(columns);
-    const joins = names.find((name, i) => TXN.test(name) && !taken.includes(i));
-    if (joins !== undefined)
-      this.#sink.note(
-        `"${joins}" may join operations to transactions, but each is judged by itself; a transaction is judged where one value holds all of it, as [["w","x",1],["r","y",2]]`,
-      );
   }
 
   /** `cells`: values; null where there is nothing. */
@@ -116,11 +110,15 @@ export class Rows {
       if (field === 'f') return f;
       if (field === 'process' && own) return number;
       const cell = at === undefined ? null : (cells[at] ?? null);
+      // Clients may number their transactions each for itself.
+      if (field === 'txn' && cell !== null)
+        return { name: JSON.stringify([who, cell]), row: number };
       return field === 'error' && NO_ERROR.test(worded(cell)) ? null : cell;
     };
     const row = { of, isAbsent: isAbsence(of), cells, columns, text, line };
     this.#isJepsens ||= columns.isJepsens === true;
     if (own) this.#alone++;
+    this.#hasSteps ||= columns.txn !== undefined && f !== 'txn';
     const isNamed = f !== null && typeof f !== 'number' && f !== 'true' && f !== 'false';
     // Sums and remarks below a table say neither what was done nor when, or are called so.
     if (!isNamed && of('type') === null && (of('start') === null || SUM.test(String(cells[0]))))
@@ -139,7 +137,8 @@ export class Rows {
 
   /** Does it take all rows to say what some of them mean? */
   get isUnsure(): boolean {
-    return this.#habits.isUnsure || this.#times.isUnsure || this.runs.several !== undefined;
+    const { several } = this.runs;
+    return this.#hasSteps || this.#habits.isUnsure || this.#times.isUnsure || several !== undefined;
   }
 
   /** Nanoseconds that a time counts, by the first of them. */
@@ -221,7 +220,8 @@ export class Rows {
 
   #event(row: Given): void {
     const { of, text, line } = row;
-    const told = this.#type(row);
+    const isTyped = row.columns.type !== undefined;
+    const told = isTyped ? this.#type(row) : 'ok';
     const isSure = told !== 'ok' || SUCCESS.test(worded(of('outcome') ?? of('type')));
     const type = isSure || !hasError(row) ? told : 'info';
     const index = of('index');

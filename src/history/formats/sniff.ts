@@ -11,6 +11,7 @@ export type Format = 'jsonl' | 'json' | 'edn' | 'snippet' | 'lists' | 'log' | 'c
 /** `jsonl`: an object with our names per line; `json`: objects of any other form; `log`: events among other lines. */
 export function sniffFormat(begin: string): Format {
   const text = begin.replace(/^\uFEFF/, '').trimStart();
+  if (TEXT_KEY.test(text)) return 'edn';
   if (/^(?:\[\s*)*\{\s*["}]/.test(text) || /^\[\s*\]/.test(text))
     return text.startsWith('[') || isParted(text) || !isOurs(text) ? 'json' : 'jsonl';
   if (text === '') return 'jsonl';
@@ -21,6 +22,9 @@ export function sniffFormat(begin: string): Format {
   if (hasSnippet(text)) return 'snippet';
   return isCsv(text) ? 'csv' : 'log';
 }
+
+/** `{"process" 0`, `{"type" :invoke`: a map of EDN whose keys are texts. */
+const TEXT_KEY = /^[[(]?\s*\{\s*"\w+"\s+(?:["\d]|:(?!null|true|false)[a-z])/;
 
 /** Lines out of an array, with its commas; or objects without line breaks between them. */
 function isParted(text: string): boolean {

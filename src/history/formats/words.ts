@@ -3,8 +3,8 @@ import type { EventType } from '../event.ts';
 
 const TYPES: Readonly<Record<EventType, string>> = {
   invoke: 'invoke invocation call start begin request req',
-  ok: 'ok return response success complete completed end finish finished done true res reply wahr vrai',
-  fail: 'fail failed failure aborted rejected failed_precondition false falsch faux',
+  ok: 'ok return response success complete completed end finish finished done committed true res reply wahr vrai',
+  fail: 'fail failed failure aborted rolled_back rejected failed_precondition false falsch faux',
   info: 'info unknown timeout timedout timed_out deadline_exceeded indeterminate unavailable cancelled error',
 };
 const TYPE_OF: ReadonlyMap<string, EventType> = new Map(

@@ -230,11 +230,6 @@ describe('events', () => {
     expect(await judged(op(0, 'write', 1) + op(0, f, 'nil', 1), asked)).toMatch(/^true/);
   });
 
-  test('rows that may be parts of transactions are not judged as such without a word', async () => {
-    const text = rows(operations(2).map((row) => ({ txn_id: row.client, ...row })));
-    expect(await judged(text)).toContain('"txn_id" may join operations to transactions');
-  });
-
   test('what a check found is no history', async () => {
     expect(await judged('{:perf {:valid? true},\n :valid? false}')).toMatch(
       /^refused: .*give the history.edn/,
@@ -251,5 +246,35 @@ describe('events', () => {
     expect(await judged(['client,op,value,start,end', ...read, ...added].join('\n'))).toMatch(
       /^true/,
     );
+  });
+});
+
+describe('values and events of EDN', () => {
+  test.each([
+    ['#{1 2 10}', '#{10 2 1}', '#{1 2 11}'],
+    ['#{:a "b" nil}', '#{nil "b" :a}', '#{:a "b" 0}'],
+    ['{:k #{[1 2] [2 1] 3}}', '{:k #{3 [2 1] [1 2]}}', '{:k #{3 [2 1] [1 3]}}'],
+  ])('the set %s is %s, and not %s', async (written, same, other) => {
+    const read = (value: string): string => op(0, 'write', written) + op(1, 'read', 'nil', value);
+    expect(await judged(read(same))).toMatch(/^true/);
+    expect(await judged(read(other))).toMatch(/^false/);
+  });
+
+  const plain = (read: number): string =>
+    op(0, 'write', 1) + op(0, 'write', 2) + op(1, 'read', 'nil', read);
+  judgesBoth({
+    'names of fields as texts': (read) => plain(read).replaceAll(/:(\w+)/g, '"$1"'),
+    'lines that only log or sleep': (read) =>
+      `{:type :log :value "go"}\n${plain(read)}{:type :sleep :value 1 :process 0}\n`,
+  });
+
+  test('a set for each node is not taken for elements', async () => {
+    const text = op(0, 'add', 1) + op(1, 'read', 'nil', '{"n1" #{1} "n2" #{1}}');
+    expect(await judged(text)).toMatch(/^refused: the read of event 3 shows a map of sets/);
+  });
+
+  test('who asks for keys and is answered with no map has not read nil', async () => {
+    const text = op(1, 'read', '{:x nil :y nil}', '7') + op(0, 'write', '{:x 1 :y 2}');
+    expect(await judged(text)).toMatch(/^false\n.*returned 7/);
   });
 });

@@ -1,0 +1,94 @@
+/** Transactions that were recorded with a row for each step. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { dir, judged, rows } from './brought.case.ts';
+
+/** Steps one after the other: `client transaction operation [key [value [status]]]`; `-` is nothing. */
+function steps(text: string) {
+  return text.split(/,\s*/).map((step, i) => {
+    const [client, txn_id, op, key, value, status = 'ok'] = step
+      .split(' ')
+      .map((word) => (word === '-' ? undefined : /^\d+$/.test(word) ? Number(word) : word));
+    return { client, txn_id, op, key, value, status, start: 2 * i, end: 2 * i + 1 };
+  });
+}
+
+function table(all: readonly object[]): string {
+  return [Object.keys(all[0] ?? {}), ...all.map(Object.values)].map((row) => row.join()).join('\n');
+}
+
+const FORMS: Readonly<Record<string, (text: string) => string>> = {
+  'a table': (text) => table(steps(text)),
+  JSON: (text) => rows(steps(text)),
+  'a row for each event': (text) =>
+    table(
+      steps(text).flatMap(({ status, start: _, end: __, ...step }) => [
+        { ...step, type: 'invoke', value: step.op === 'read' ? undefined : step.value },
+        { ...step, type: status },
+      ]),
+    ),
+  'no times': (text) => table(steps(text).map(({ start: _, end: __, ...step }) => step)),
+  'one tick of the clock': (text) =>
+    table(steps(text).map((step) => ({ ...step, start: 5, end: 5 }))),
+};
+
+/** Client 0 reads y as it was when it began: no register does that. */
+const SNAPSHOT = `0 1 begin, 0 1 read x, 1 1 write x 1, 1 1 write y 1, 1 1 commit, 0 1 read y, 0 1 commit`;
+const WRITE_SKEW = `0 1 read x, 1 2 read y, 0 1 write y 1, 1 2 write x 2, 0 1 commit, 1 2 commit`;
+const afterWrite = (end: string): string =>
+  `0 1 write x 1, 0 1 write y 1, ${end}1 2 read x 1, 1 2 read y 1, 1 2 commit`;
+
+describe.each(Object.entries(FORMS))('%s', (_, form) => {
+  test.each([
+    ['a snapshot', SNAPSHOT, /^true\n[^]*are judged as one/],
+    ['half of a transaction is seen', SNAPSHOT.replace('read y', 'read y 1'), /^false\nG-single/],
+    ['write skew', WRITE_SKEW, /^false\nG2-item/],
+    ['what was rolled back is read', afterWrite('0 1 ROLLBACK, '), /^false\nG1a/],
+    ['a commit failed', afterWrite('0 1 commit - - fail, '), /^false\nG1a/],
+    ['a commit timed out', afterWrite('0 1 commit - - timeout, '), /^true/],
+    ['a commit is missing', afterWrite(''), /^true/],
+    ['a step failed', afterWrite('0 1 write x 2 fail, 0 1 commit, '), /^true/],
+    [
+      'a step is in doubt',
+      afterWrite('0 1 write x 2 info, 0 1 commit, '),
+      /^refused: .*write of 2/,
+    ],
+    [
+      'a name is used again',
+      '0 1 write x 1, 0 1 abort, 0 1 write x 2, 0 1 commit, 1 2 read x 2',
+      /^true/,
+    ],
+    ['no commits at all', '0 1 write x 1, 0 1 write x 2, 1 2 read x 1, 1 2 read y', /^false\nG1b/],
+    [
+      'two of one client are open',
+      '0 1 write x 1, 0 2 read x, 0 2 read y, 0 1 commit, 0 2 commit, 1 - read x 1',
+      /^true/,
+    ],
+  ])('%s', async (_what, text, verdict) => {
+    expect(await judged(form(text))).toMatch(verdict);
+  });
+});
+
+test('a transaction ends with its commit', async () => {
+  const stale = '0 1 write x 1, 0 1 commit, 1 2 read x, 1 2 commit';
+  expect(await judged(table(steps(stale)))).toMatch(/^false\nG-single-item-realtime/);
+  const open = '0 1 write x 1, 1 2 read x, 1 2 commit, 0 1 commit';
+  expect(await judged(table(steps(open)))).toMatch(/^true/);
+});
+
+test('who names a model or a checker gets the rows as they stand, and is told so', async () => {
+  const text = table(steps('0 1 read x, 1 1 write x 1, 1 1 read x 1, 0 1 read x'));
+  expect(await judged(text)).toMatch(/^true/);
+  expect(await judged(text, { model: 'register' })).toMatch(/^false\n[^]*judged by itself/);
+  const path = join(dir, 'counts.mjs');
+  const check = '(h) => h.events.length === 8 ? { valid: true } : undefined';
+  writeFileSync(path, `export default { name: 'count', check: ${check} };`);
+  expect(await judged(text, { ownCheckers: [path], request: { checkers: [] } })).toMatch(/^true/);
+});
+
+test('a number for each operation makes no transactions', async () => {
+  const said = await judged(table(steps('0 1 write x 1, 0 2 write x 2, 1 1 read x 1')));
+  expect(said).toMatch(/^false\n.*returned 1/);
+  expect(said).not.toContain('transaction');
+});
