@@ -25,8 +25,6 @@ export interface HistoryEvent {
   readonly observed?: Value;
   readonly error?: string;
   readonly node?: NodeName;
-  /** In a table: the transaction of which it is a step, by a name that holds the client's; and its row. */
-  readonly txn?: { readonly name: string; readonly row: number };
   /** A read at the end, after the network has recovered (Maelstrom's `:final?`). */
   readonly final?: true;
   /** Nanoseconds since the run began, on the recorder's one monotonic clock. Never decreases. */

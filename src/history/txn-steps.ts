@@ -2,6 +2,7 @@
 import type { Value } from '../base/operation.ts';
 import { UserError } from '../base/user-error.ts';
 import type { EventType, History, HistoryEvent } from './event.ts';
+import type { TxnStep } from './formats/row-record.ts';
 import { meaningOf } from './known-names.ts';
 
 const MICROS: ReadonlyMap<string, string> = new Map([
@@ -29,8 +30,7 @@ export function withStepsJoined(
   history: History,
   may: boolean,
 ): { readonly history: History; readonly note: string } | undefined {
-  // Events of other tools may have a field of that name, too.
-  if (history.events.every(({ txn }) => txn?.row === undefined)) return undefined;
+  if (history.events.every((event) => txnOf(event) === undefined)) return undefined;
   const txns = byTransaction(stepsOf(history.events));
   if (txns.every((steps) => steps.length === 1)) return undefined;
   const isKnown = ({ f }: Step): boolean => MICROS.has(f) || BEGIN.test(f) || isLast(f);
@@ -47,6 +47,11 @@ const JOINED =
 const APART =
   'rows name transactions, but each is judged by itself: they are joined where all are reads, writes, appends, begin, commit or abort, and no other model is asked for';
 
+/** Events of other tools may have a field of that name, too. */
+function txnOf({ txn }: HistoryEvent & { readonly txn?: TxnStep }): TxnStep | undefined {
+  return txn?.row === undefined ? undefined : txn;
+}
+
 function isLast(f: string): boolean {
   return COMMIT.test(f) || ABORT.test(f);
 }
@@ -62,7 +67,7 @@ function stepsOf(events: readonly HistoryEvent[]): Step[] {
     } else (open.get(event.process) as Step).ended = event;
   }
   return steps.toSorted(
-    ({ asked: a }, { asked: b }) => a.time - b.time || (a.txn?.row ?? 0) - (b.txn?.row ?? 0),
+    ({ asked: a }, { asked: b }) => a.time - b.time || (txnOf(a)?.row ?? 0) - (txnOf(b)?.row ?? 0),
   );
 }
 
@@ -71,7 +76,7 @@ function byTransaction(all: readonly Step[]): Step[][] {
   const txns: Step[][] = [];
   const named = new Map<string | undefined, Step[]>();
   for (const step of all) {
-    const name = step.asked.txn?.name;
+    const name = txnOf(step.asked)?.name;
     const steps = named.get(name) ?? [];
     if (steps.push(step) === 1) txns.push(steps);
     if (name === undefined || isLast(step.f)) named.delete(name);

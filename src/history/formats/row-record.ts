@@ -7,6 +7,12 @@ type Json = Record<string, unknown>;
 /** What stands in the cells of a row, by field; null: nothing. */
 export type Cells = (field: Field) => unknown;
 
+/** The field `txn` of an event: its transaction, by a name that holds the client's, and the number of its row. */
+export interface TxnStep {
+  readonly name: string;
+  readonly row: number;
+}
+
 /** What a row tells. */
 export interface Told {
   readonly of: Cells;

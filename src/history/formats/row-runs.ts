@@ -1,9 +1,8 @@
 /** Several runs in one table: each begins anew, so its keys and its clients are its own. */
-import type { HistoryEvent } from '../event.ts';
 import type { Shown } from './day-clock.ts';
 import type { Columns } from './fields.ts';
 import { compareMoments } from './moments.ts';
-import { worded } from './row-record.ts';
+import { type TxnStep, worded } from './row-record.ts';
 
 type Json = Record<string, unknown>;
 
@@ -47,7 +46,7 @@ export function partRuns(rows: readonly Ran[]): void {
     for (const event of run === null ? [] : events) {
       const { key, process } = event;
       event['key'] = key === undefined ? `run ${run}` : `${worded(key)} of run ${run}`;
-      const txn = event['txn'] as HistoryEvent['txn'];
+      const txn = event['txn'] as TxnStep | undefined;
       if (txn !== undefined) event['txn'] = { ...txn, name: `${txn.name} of run ${run}` };
       if (process !== 'nemesis') event['process'] = `${worded(process)} of run ${run}`;
     }
