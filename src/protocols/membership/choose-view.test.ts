@@ -62,6 +62,7 @@ function inputOf(facts: Facts): ChooseInput {
     nowUs: NOW_US,
     suspectUs: 500,
     newbornUs: facts.newborn === true ? 1 : 0,
+    freshUs: 100,
     stableUs: 1000,
     promoteEarly: facts.promoteEarly ?? false,
   };
@@ -174,6 +175,20 @@ describe('what others hear', () => {
     const says = { 0: { join: true } };
     const facts = { chosen: view, alive, cut: [[1, 0]] as const, says, steady: [0] };
     expect(chosen(facts)).toBeUndefined();
+  });
+});
+
+describe('who is relied on for the data (N18)', () => {
+  test('not members that others hear, which may have restarted', () => {
+    const alive = [ref(0, 2), ref(1, 2), ref(2, 2), ref(3, 2), ref(4)];
+    const cut = [...both(0, 2), ...both(0, 3), ...both(2, 4), ...both(3, 4)];
+    expect(chosen({ chosen: five, alive, cut })).toBeUndefined();
+  });
+
+  test('not members that have been silent for a while, though nobody suspects them yet', () => {
+    const input = inputOf({ chosen: three, alive: refs(0, 1) });
+    expect(chooseView({ ...input, nowUs: NOW_US + 99 })).toBeDefined();
+    expect(chooseView({ ...input, nowUs: NOW_US + 100 })).toBeUndefined();
   });
 });
 

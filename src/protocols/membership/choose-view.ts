@@ -18,6 +18,8 @@ export interface ChooseInput {
   readonly suspectUs: number;
   /** A node that has been heard for less than that cannot know yet whom it hears. */
   readonly newbornUs: number;
+  /** A node that was heard less than that ago is taken to run at this moment. */
+  readonly freshUs: number;
   /** How long a node that was removed must be stable before it is let in again. */
   readonly stableUs: number;
   /** Planted bug M19: promote as soon as the join view is installed. */
@@ -35,6 +37,7 @@ export function chooseView(input: ChooseInput): View | undefined {
   );
   const promoted = shadow.filter((ref) => input.promoteEarly || says(input, ref, 'caughtUp'));
   const full = byId([...withoutLeavers(input, kept), ...promoted]);
+  if (!full.some((ref) => isFresh(input, ref))) return undefined;
   const copying = shadow.filter((ref) => !promoted.includes(ref));
   const joining = joiners(input, new Set([...full, ...copying].map((ref) => ref.id)));
   return changed(input.chosen, full, byId([...copying, ...joining]));
@@ -78,6 +81,14 @@ function says(input: ChooseInput, ref: NodeRef, what: 'caughtUp' | 'leaving'): b
 function isFormer(input: ChooseInput, ref: NodeRef): boolean {
   const peer = input.detector.peers.get(ref.id);
   return peer !== undefined && peer.ref.inc > ref.inc;
+}
+
+/**
+ * This very incarnation has just been heard here. Others name ids alone, so a member may seem alive that has restarted
+ * since: a view of such members would remove those that hold the data (N18).
+ */
+function isFresh({ detector, nowUs, freshUs }: ChooseInput, { id, inc }: NodeRef): boolean {
+  return detector.peers.get(id)?.ref.inc === inc && isAlive(detector, id, nowUs, freshUs);
 }
 
 /** Heard by this node. */

@@ -10,7 +10,7 @@ export function wantedView(step: MembershipStep): View | undefined {
 
 /** What the choice of a view is made from. */
 export function outlook({ s, nowUs }: MembershipStep): ChooseInput {
-  const { suspectUs, stableUs, stepUs } = s.config.timing;
+  const { heartbeatUs, suspectUs, stableUs, stepUs } = s.config.timing;
   return {
     self: s.self.id,
     chosen: s.chosen,
@@ -20,6 +20,7 @@ export function outlook({ s, nowUs }: MembershipStep): ChooseInput {
     nowUs,
     suspectUs,
     newbornUs: stepUs,
+    freshUs: 2 * heartbeatUs,
     stableUs,
     promoteEarly: bug(s, 'promote-early'),
   };

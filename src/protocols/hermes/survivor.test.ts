@@ -1,0 +1,31 @@
+/** All replicas but one die and come back, and their links return one by one: the one still has the data (N18). */
+import { expect, test } from 'vitest';
+import { cases } from '../../base/cases.case.ts';
+import { type Random, random } from '../../base/random.ts';
+import { craq } from '../craq/craq.ts';
+import { Script } from '../script/script.ts';
+import { hermes } from './hermes.ts';
+
+function* scriptOf(draw: Random): Iterable<string> {
+  const names = Array.from({ length: draw.pick([3, 5, 5, 7]) }, (_, i) => `n${i + 1}`);
+  const [survivor, ...dead] = draw.shuffle(names);
+  yield* [`nodes ${names.length} membership`, 'form', 'n1 set k kept', 'settle'];
+  for (const name of dead) yield* [`run ${draw.below(30)}ms`, `crash ${name}`];
+  yield `run ${draw.pick([0, 200, 600])}ms`;
+  const links = names.flatMap((a, i) => names.slice(0, i).map((b) => `${a}>${b} ${b}>${a}`));
+  const cut = draw.shuffle(links);
+  yield `cut ${cut.join(' ')}`;
+  for (const name of draw.shuffle(dead)) yield* [`restart ${name}`, `run ${draw.below(20)}ms`];
+  const slowestMs = draw.pick([30, 200]);
+  while (cut.pop() !== undefined)
+    yield* ['heal', `cut ${cut.join(' ')}`, `run ${draw.below(slowestMs)}ms`];
+  yield* ['run 4s', `${survivor} get k`];
+}
+
+test.each([hermes, craq])('$name', { timeout: 120_000 }, (protocol) => {
+  for (let seed = 1; seed <= cases(40); seed++) {
+    const script = new Script(protocol);
+    const said = [...scriptOf(random(seed))].map((line) => script.run(line));
+    expect(said.at(-1)?.join(), `seed ${seed}`).toMatch(/answers 2: "kept"/);
+  }
+});
