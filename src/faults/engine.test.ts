@@ -134,6 +134,19 @@ test('a roll goes from one to the next when that is back, and ends with the last
   expect(at.log).toHaveLength(length);
 });
 
+test('a roll that ends at any moment, in the middle of a strike too, leaves nobody dead', () => {
+  for (let ms = 0; ms < 620; ms++) {
+    const { at, inject, undo } = lab();
+    inject({ ...kill(5, NAMES, 1), shape: 'rolling' });
+    at.pass(ms);
+    const { counters } = undo(5);
+    expect([at.dead.size, counters['restarted']], `after ${ms} ms`).toEqual([
+      0,
+      counters['killed'],
+    ]);
+  }
+});
+
 test('others die late in the time of one that is cut off, and are back before it hears them', () => {
   const { at, inject, undo } = lab();
   const fault = faultOf(5, {

@@ -103,10 +103,11 @@ class Roll {
 
   *#goOn(first: NodeName | undefined): Work<void> {
     let struck = first;
-    while (!this.#stopped) {
+    // The end may come while a node is being killed: that one is brought back, too.
+    while (!this.#stopped || struck !== undefined) {
       if (struck === undefined) yield* this.#at.sleep(LOOK_MS);
       else yield* this.#bringBack(struck);
-      if (!this.#stopped) struck = yield* this.#strike();
+      struck = this.#stopped ? undefined : yield* this.#strike();
     }
   }
 
