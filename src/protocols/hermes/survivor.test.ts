@@ -1,4 +1,4 @@
-/** All replicas but one die and come back, and their links return one by one: the one still has the data (N18). */
+/** Most replicas die and come back: those that did not still have the data (N18, N19). */
 import { expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import { type Random, random } from '../../base/random.ts';
@@ -22,10 +22,26 @@ function* scriptOf(draw: Random): Iterable<string> {
   yield* ['run 4s', `${survivor} get k`];
 }
 
-test.each([hermes, craq])('$name', { timeout: 120_000 }, (protocol) => {
-  for (let seed = 1; seed <= cases(40); seed++) {
-    const script = new Script(protocol);
-    const said = [...scriptOf(random(seed))].map((line) => script.run(line));
-    expect(said.at(-1)?.join(), `seed ${seed}`).toMatch(/answers 2: "kept"/);
-  }
+test.each([hermes, craq])(
+  '$name: all but one die, and their links return one by one',
+  { timeout: 120_000 },
+  (protocol) => {
+    for (let seed = 1; seed <= cases(40); seed++) {
+      const script = new Script(protocol);
+      const said = [...scriptOf(random(seed))].map((line) => script.run(line));
+      expect(said.at(-1)?.join(), `seed ${seed}`).toMatch(/answers 2: "kept"/);
+    }
+  },
+);
+
+test('the members of the next view die when only a minority has accepted it', () => {
+  const script = new Script(hermes);
+  const lines = `nodes 5 membership; form; n1 set k kept; settle
+    cut n4>n1 n4>n2 n4>n3 n5>n1 n5>n2 n5>n3; run 480ms; advance 20ms; beat n2 n3; deliver all HB; beat n1
+    deliver all PREPARE n1; deliver all PROMISE; deliver ACCEPT n1 n4; drop all
+    crash n1; crash n2; crash n3; heal; run 1s
+    restart n1; run 1s; restart n2; restart n3; run 3s; n5 get k`.split(/;|\n/);
+  const said = lines.flatMap((line) => script.run(line.trim())).join('\n');
+  expect(said).toMatch(/n4 -> n\d {2}PROMISE .* accepted .* view 2 \{n1 n2 n3\}/);
+  expect(said).toMatch(/n5 answers 2: "kept"$/);
 });

@@ -8,6 +8,7 @@ import { type Acceptor, accept, openSlot, promise } from '../paxos/acceptor.ts';
 import { type Ballot, NO_BALLOT, compareBallots } from '../paxos/ballot.ts';
 import { newProposal, onAccepted, onPromise, silent } from '../paxos/proposer.ts';
 import type { AcceptorRecord } from './codec.ts';
+import { isPutOff } from './hopeless.ts';
 import { forgetGrants, refKey, stopLease } from './lease.ts';
 import type { Accept, Hold, MembershipMessage, Nack, Prepare } from './messages.ts';
 import { viewFault } from './sanity.ts';
@@ -211,7 +212,9 @@ export function onPromised(
   m: Extract<MembershipMessage, { kind: 'PROMISE' }>,
 ): void {
   const p = answered(step, m);
-  if (p === undefined) return;
+  if (p === undefined || isPutOff(step, m.accepted?.value)) return;
+  for (const [id, accepted] of p.promises)
+    if (isPutOff(step, accepted?.value)) p.promises.delete(id);
   const phase = onPromise(p, from, m.accepted, step.s.quorum, () => wantedView(step));
   if (phase === 'begun') sendProposal(step);
   else if (phase === 'idle') step.s.proposal = null;

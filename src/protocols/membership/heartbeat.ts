@@ -5,10 +5,10 @@
 import type { NodeId, NodeRef } from '../../base/operation.ts';
 import { type View, has, isMember } from '../membership.ts';
 import type { Acceptor } from '../paxos/acceptor.ts';
-import type { Proposal } from '../paxos/proposer.ts';
 import { giveWay, knownIds, post, propose, sendProposal } from './agreement.ts';
 import { watchOutsiders } from './choose-view.ts';
 import { forgive, heard, heardIds, isAlive } from './detector.ts';
+import { isHopeless } from './hopeless.ts';
 import { holdUs, newRequest, onGrant, refKey } from './lease.ts';
 import type { Heartbeat, HeartbeatAck } from './messages.ts';
 import { type MembershipStep, bug } from './state.ts';
@@ -136,14 +136,4 @@ function isItsTurn({ s, nowUs }: MembershipStep, wantSinceUs: number): boolean {
   const ahead = s.acceptors.filter((id) => id < s.self.id && alive(id)).length;
   const waits = s.waiting !== null && s.waiting.from !== s.self.id && alive(s.waiting.from);
   return !waits && nowUs >= s.quietUntilUs && nowUs >= wantSinceUs + ahead * stepUs;
-}
-
-/** Its own view, which nobody has accepted yet, could serve no more: all full members are gone. */
-function isHopeless({ s, nowUs }: MembershipStep, p: Proposal<View>): boolean {
-  const { suspectUs } = s.config.timing;
-  const lives = (ref: NodeRef): boolean =>
-    isAlive(s.detector, ref.id, nowUs, suspectUs) &&
-    s.detector.peers.get(ref.id)?.ref.inc === ref.inc;
-  const bound = p.found || p.accepts.size > 0;
-  return p.value !== null && !bound && !p.value.full.some(lives);
 }
