@@ -94,7 +94,7 @@ function outcomeOf(steps: readonly Step[], hasCommits: boolean): EventType {
   const last = steps.at(-1) as Step;
   if (isLast(last.f)) return COMMIT.test(last.f) ? typeOf(last) : 'fail';
   if (steps.every((step) => typeOf(step) === 'fail')) return 'fail';
-  const isDone = steps.length === 1 || !hasCommits;
+  const isDone = txnOf(last.asked) === undefined || !hasCommits;
   return isDone && steps.every((step) => typeOf(step) === 'ok') ? 'ok' : 'info';
 }
 

@@ -56,7 +56,7 @@ describe.each(Object.entries(FORMS))('%s', (_, form) => {
     ],
     [
       'a name is used again',
-      '0 1 write x 1, 0 1 abort, 0 1 write x 2, 0 1 commit, 1 2 read x 2',
+      '0 1 write x 1, 0 1 abort, 0 1 write x 2, 0 1 commit, 1 - read x 2',
       /^true/,
     ],
     ['no commits at all', '0 1 write x 1, 0 1 write x 2, 1 2 read x 1, 1 2 read y', /^false\nG1b/],
@@ -75,6 +75,20 @@ test('a transaction ends with its commit', async () => {
   expect(await judged(table(steps(stale)))).toMatch(/^false\nG-single-item-realtime/);
   const open = '0 1 write x 1, 1 2 read x, 1 2 commit, 0 1 commit';
   expect(await judged(table(steps(open)))).toMatch(/^true/);
+});
+
+test('a single write without its commit may not have happened; one without a transaction has', async () => {
+  const after = (write: string): string => table(steps(`${write}, 1 2 read x, 1 2 commit`));
+  expect(await judged(after('0 1 write y 1, 0 1 commit, 0 2 write x 1'))).toMatch(/^true/);
+  expect(await judged(after('0 - write x 1'))).toMatch(/^false/);
+});
+
+test.each([
+  ['committed', /^true/],
+  ['rolled_back', /^false\nG1a/],
+])('each row may say that its transaction was %s', async (word, verdict) => {
+  const text = `0 1 write x 1 ${word}, 0 1 write y 1 ${word}, 1 2 read x 1 committed`;
+  expect(await judged(table(steps(text)))).toMatch(verdict);
 });
 
 test('who names a model or a checker gets the rows as they stand, and is told so', async () => {
