@@ -22,6 +22,10 @@ export function kindOf(value: Bytes, at = 0): Kind | undefined {
   return KINDS[value[at + MARK.length] ?? -1];
 }
 
+export function isCollection(value: Bytes | null): boolean {
+  return value !== null && kindOf(value) !== undefined;
+}
+
 export function writeKind(bytes: Uint8Array, at: number, kind: Kind): void {
   bytes.set(MARK, at);
   bytes[at + MARK.length] = KINDS.indexOf(kind);

@@ -49,8 +49,6 @@ export interface Asked {
   readonly words: readonly string[];
 }
 
-export const OK: Reply = { type: 'simple', text: 'OK' };
-
 export function simple(text: string): Reply {
   return { type: 'simple', text };
 }

@@ -5,14 +5,13 @@
 import { utf8Text } from '../base/encodings.ts';
 import { keep } from '../base/memory.ts';
 import { COMMANDS, type CommandInfo } from '../wire/resp-table.ts';
-import { MAX_BULK_BYTES, type Reply } from '../wire/resp.ts';
+import { OK, MAX_BULK_BYTES, type Reply } from '../wire/resp.ts';
 import { replyOf } from '../wire/resp-write.ts';
 import {
   type Answer,
   arity,
   type Asked,
   error,
-  OK,
   type Replica,
   simple,
   unknownSubcommand,

@@ -11,7 +11,7 @@ import { Writer } from '../base/bytes.ts';
 import { interpret } from '../wire/resp-interpret.ts';
 import { RequestParser } from '../wire/resp-request.ts';
 import { asDone, asEdited, asString } from '../wire/resp-results.ts';
-import { errorOf, type Reply, RespError } from '../wire/resp.ts';
+import { OK, errorOf, type Reply, RespError } from '../wire/resp.ts';
 import type { AnswerCommand } from './client-answers.ts';
 import { editOf } from './client-edits.ts';
 import {
@@ -271,7 +271,7 @@ export class ClientConnection implements Listener {
       return;
     }
     if (answer === 'close') this.#ending = true;
-    this.#answered(pending, answer === 'close' ? { type: 'simple', text: 'OK' } : answer);
+    this.#answered(pending, answer === 'close' ? OK : answer);
   }
 
   #expectHost(): HostAnswer {

@@ -1,13 +1,12 @@
 /** `HERMES …`: questions to a replica about itself, and orders to it. */
 import { base64Text, exactText, latin1Text } from '../base/encodings.ts';
-import { type Reply } from '../wire/resp.ts';
+import { OK, type Reply } from '../wire/resp.ts';
 import { replyOf, type ReplySource } from '../wire/resp-write.ts';
 import {
   type Answer,
   arity,
   type Asked,
   error,
-  OK,
   type Replica,
   unknownSubcommand,
 } from './client-answers.ts';

@@ -1,12 +1,11 @@
 /** Commands about the connection itself: `HELLO`, `AUTH`, `CLIENT`, `RESET`. */
-import type { Reply } from '../wire/resp.ts';
+import { OK, type Reply } from '../wire/resp.ts';
 import { replyOf } from '../wire/resp-write.ts';
 import {
   type Answer,
   arity,
   type Asked,
   error,
-  OK,
   simple,
   unknownSubcommand,
 } from './client-answers.ts';

@@ -3,8 +3,8 @@
  * transactions. Most clients send a whole transaction without waiting for the reply to `MULTI`: the commands between a
  * refused `MULTI` and its end were meant to happen together, so none of them is carried out.
  */
-import type { Reply } from '../wire/resp.ts';
-import { error, OK } from './client-answers.ts';
+import { OK, type Reply } from '../wire/resp.ts';
+import { error } from './client-answers.ts';
 import type { ClientSession } from './client-session.ts';
 
 const WITHOUT =

@@ -6,7 +6,7 @@ import { latin1Bytes } from '../base/encodings.ts';
 import { int64Of } from '../base/int64.ts';
 import { joined, sameBytes } from '../base/memory.ts';
 import type { Bytes, Result, Command } from '../base/operation.ts';
-import { kindOf, MARKED_STRING, WRONG_KIND } from '../base/value-kind.ts';
+import { isCollection, MARKED_STRING, WRONG_KIND } from '../base/value-kind.ts';
 import { applyEdits } from '../wire/collections/edits.ts';
 import { DONE, failure } from './results.ts';
 
@@ -23,7 +23,7 @@ const ON_STRINGS: ReadonlySet<Writing['f']> = new Set(['setxx', 'getset', 'add',
 
 /** Evaluates a command on a value. `maxBytes` bounds what `append` and `edit` may make. */
 export function evaluate(command: Writing, value: Bytes | null, maxBytes: number): Evaluation {
-  if (value !== null && kindOf(value) !== undefined && ON_STRINGS.has(command.f))
+  if (isCollection(value) && ON_STRINGS.has(command.f))
     return { next: undefined, result: failure('WRONGTYPE', WRONG_KIND) };
   switch (command.f) {
     case 'set':
@@ -65,7 +65,7 @@ function append(value: Bytes | null, tail: Bytes, maxBytes: number): Evaluation 
   const length = (value?.length ?? 0) + tail.length;
   if (length > maxBytes) return error(`string exceeds maximum allowed size (${maxBytes} bytes)`);
   const next = value === null ? tail : joined([value, tail]);
-  if (kindOf(next) !== undefined) return error(MARKED_STRING);
+  if (isCollection(next)) return error(MARKED_STRING);
   return { next, result: { type: 'integer', value: BigInt(length) } };
 }
 

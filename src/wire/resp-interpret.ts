@@ -6,7 +6,7 @@ import { latin1Text } from '../base/encodings.ts';
 import { int64Of } from '../base/int64.ts';
 import { keep } from '../base/memory.ts';
 import type { Command, Key } from '../base/operation.ts';
-import { kindOf, MARKED_STRING } from '../base/value-kind.ts';
+import { isCollection, MARKED_STRING } from '../base/value-kind.ts';
 import { COLLECTION_COMMANDS } from './collections/collections.ts';
 import { unknownCommand } from './resp-absent.ts';
 import {
@@ -33,7 +33,7 @@ import { COMMANDS, TRANSACTION_WORDS } from './resp-table.ts';
 export type Asked =
   | { readonly kind: 'one'; readonly command: Command; readonly write: WriteResult }
   | { readonly kind: 'many'; readonly commands: readonly Command[]; readonly write: WriteResults }
-  /** A change of a collection. `args` are those behind the key. */
+  /** A change of a collection. `args` are those behind the key; `packEdit` copies them. */
   | {
       readonly kind: 'edit';
       readonly name: string;
@@ -112,8 +112,11 @@ function onCollection(name: string): Interpret | undefined {
   const command = COLLECTION_COMMANDS.get(name);
   if (command === undefined) return undefined;
   return (all) => {
-    const args = all.slice(2).map((arg) => keep(arg));
-    if (command.does === 'reads') return read(all, asCollection(command, args));
+    const args = all.slice(2);
+    if (command.does === 'reads') {
+      const kept = args.map((arg) => keep(arg));
+      return read(all, asCollection(command, kept));
+    }
     if (args.reduce((sum, { length }) => sum + length, 0) > MAX_BULK_BYTES)
       return refuse(`ERR the arguments of '${name}' have at most ${MAX_BULK_BYTES} bytes together`);
     return { kind: 'edit', name, key: keyAt(all, 1), args };
@@ -135,7 +138,7 @@ function one(command: Command, write: WriteResult): Asked {
 
 /** True: it would write a string that is then taken for a collection. */
 function isMarked(command: Command): boolean {
-  return 'value' in command && kindOf(command.value) !== undefined;
+  return 'value' in command && isCollection(command.value);
 }
 
 function eachKey(args: readonly Uint8Array[], f: 'get' | 'delete'): Command[] {

@@ -1,7 +1,7 @@
 /** Writes results of the machine as replies to clients. */
 import type { Writer } from '../base/bytes.ts';
 import type { Bytes, Result } from '../base/operation.ts';
-import { kindOf } from '../base/value-kind.ts';
+import { isCollection, kindOf } from '../base/value-kind.ts';
 import {
   carryOut,
   type CollectionCommand,
@@ -42,8 +42,8 @@ export const asString: WriteResult = (w, result, version) => {
   if (result.type !== 'value' && result.type !== 'mismatch') return writeOther(w, result);
   const value = result.type === 'value' ? result.value : result.observed;
   if (value === null) writeNull(w, version);
-  else if (kindOf(value) === undefined) writeBulk(w, value);
-  else writeReply(w, WRONG_TYPE, version);
+  else if (isCollection(value)) writeReply(w, WRONG_TYPE, version);
+  else writeBulk(w, value);
 };
 
 export const asInteger: WriteResult = (w, result) => {
@@ -73,10 +73,6 @@ function ofString(write: WriteValue): WriteResult {
     if (isCollection(value)) writeReply(w, WRONG_TYPE, version);
     else write(w, value, version);
   });
-}
-
-function isCollection(value: Bytes | null): boolean {
-  return value !== null && kindOf(value) !== undefined;
 }
 
 /** What a command that reads a collection finds in the value. */

@@ -22,6 +22,8 @@ export type Reply =
   | { readonly type: 'array' | 'set' | 'push'; readonly items: readonly Reply[] }
   | { readonly type: 'map'; readonly entries: readonly (readonly [Reply, Reply])[] };
 
+export const OK: Reply = { type: 'simple', text: 'OK' };
+
 /** The stream is not RESP, or exceeds a limit: it cannot be read any further. */
 export class RespError extends Error {
   override name = 'RespError';

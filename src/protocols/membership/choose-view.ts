@@ -6,7 +6,7 @@
 import type { NodeId, NodeRef } from '../../base/operation.ts';
 import type { View } from '../membership.ts';
 import { nextView } from '../next-view.ts';
-import { type Detector, type Peer, isAlive } from './detector.ts';
+import { type Detector, type Peer, isAlive, isAliveAs } from './detector.ts';
 
 export interface ChooseInput {
   readonly self: NodeId;
@@ -87,8 +87,8 @@ function isFormer(input: ChooseInput, ref: NodeRef): boolean {
  * This very incarnation has just been heard here. Others name ids alone, so a member may seem alive that has restarted
  * since: a view of such members would remove those that hold the data (N18).
  */
-function isFresh({ detector, nowUs, freshUs }: ChooseInput, { id, inc }: NodeRef): boolean {
-  return detector.peers.get(id)?.ref.inc === inc && isAlive(detector, id, nowUs, freshUs);
+function isFresh({ detector, nowUs, freshUs }: ChooseInput, ref: NodeRef): boolean {
+  return isAliveAs(detector, ref, nowUs, freshUs);
 }
 
 /** Heard by this node. */

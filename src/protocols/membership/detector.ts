@@ -50,6 +50,11 @@ export function isAlive(d: Detector, id: NodeId, nowUs: number, suspectUs: numbe
   return peer !== undefined && nowUs - peer.heardUs < suspectUs;
 }
 
+/** This very incarnation was heard less than `withinUs` ago. */
+export function isAliveAs(d: Detector, ref: NodeRef, nowUs: number, withinUs: number): boolean {
+  return d.peers.get(ref.id)?.ref.inc === ref.inc && isAlive(d, ref.id, nowUs, withinUs);
+}
+
 /** Ids of all that are heard, ascending. */
 export function heardIds(d: Detector, nowUs: number, suspectUs: number): NodeId[] {
   return [...d.peers.keys()]

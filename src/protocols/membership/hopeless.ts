@@ -4,7 +4,7 @@
  */
 import type { View } from '../membership.ts';
 import type { Proposal } from '../paxos/proposer.ts';
-import { isAlive } from './detector.ts';
+import { isAlive, isAliveAs } from './detector.ts';
 import type { MembershipStep } from './state.ts';
 
 /**
@@ -27,8 +27,5 @@ export function isHopeless(step: MembershipStep, { value, found }: Proposal<View
 
 function hasLiveMember({ s, nowUs }: MembershipStep, { full }: View): boolean {
   const { suspectUs } = s.config.timing;
-  return full.some(
-    ({ id, inc }) =>
-      isAlive(s.detector, id, nowUs, suspectUs) && s.detector.peers.get(id)?.ref.inc === inc,
-  );
+  return full.some((ref) => isAliveAs(s.detector, ref, nowUs, suspectUs));
 }

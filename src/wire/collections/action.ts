@@ -32,7 +32,6 @@ export type Actions = Readonly<Record<string, Action>>;
 export class Refusal extends Error {}
 
 export const NIL: Reply = { type: 'null' };
-export const OK: Reply = { type: 'simple', text: 'OK' };
 
 export function integer(value: number | bigint): Reply {
   return { type: 'integer', value: BigInt(value) };

@@ -4,7 +4,7 @@
  */
 import type { Bytes } from '../../base/operation.ts';
 import { type Kind, kindOf, WRONG_KIND } from '../../base/value-kind.ts';
-import type { Reply } from '../resp.ts';
+import { errorOf, type Reply } from '../resp.ts';
 import { type Action, type Actions, type Circumstances, Refusal } from './action.ts';
 import { Entries } from './entries.ts';
 import { HASHES } from './hashes.ts';
@@ -48,17 +48,15 @@ export function carryOut(
   circumstances: Circumstances,
 ): Reply {
   if (stepsOf(entries, args) > MOST_STEPS)
-    return refusal('so many members at once would hold up the replica: send them in smaller parts');
+    return errorOf(
+      'ERR so many members at once would hold up the replica: send them in smaller parts',
+    );
   try {
     return command.run(entries, args, circumstances);
   } catch (error) {
     if (!(error instanceof Refusal)) throw error;
-    return refusal(error.message);
+    return errorOf(`ERR ${error.message}`);
   }
-}
-
-export function refusal(message: string): Reply {
-  return { type: 'error', code: 'ERR', message };
 }
 
 /** About a tenth of a second. A replica that is busy for longer is soon taken for dead. */

@@ -6,7 +6,7 @@ import { Reader, Writer } from '../../base/bytes.ts';
 import { keep } from '../../base/memory.ts';
 import type { Bytes } from '../../base/operation.ts';
 import { writeReply } from '../resp-write.ts';
-import type { Reply } from '../resp.ts';
+import { errorOf, type Reply } from '../resp.ts';
 import type { Circumstances } from './action.ts';
 import {
   carryOut,
@@ -14,7 +14,6 @@ import {
   type CollectionCommand,
   entriesOf,
   MOST_STEPS,
-  refusal,
   stepsOf,
   WRONG_TYPE,
 } from './collections.ts';
@@ -80,7 +79,7 @@ function applyEdit(edit: Edit, entries: Entries, maxBytes: number): Reply {
   const { command, args } = edit;
   const most = args.reduce((sum, { length }) => sum + length + ENTRY_BYTES, entries.size + SLACK);
   if (command.does === 'adds' && most > maxBytes)
-    return refusal(`a collection holds at most ${maxBytes} bytes here`);
+    return errorOf(`ERR a collection holds at most ${maxBytes} bytes here`);
   return carryOut(command, entries, args, edit);
 }
 

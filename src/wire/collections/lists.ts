@@ -1,5 +1,6 @@
 /** Lists: an entry for each element. */
 import type { Bytes } from '../../base/operation.ts';
+import { OK } from '../resp.ts';
 import {
   type Action,
   type Actions,
@@ -11,7 +12,6 @@ import {
   integer,
   integerOf,
   NIL,
-  OK,
   rangeOf,
 } from './action.ts';
 
