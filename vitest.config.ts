@@ -1,6 +1,6 @@
 import { globSync } from 'node:fs';
 import { defineConfig } from 'vitest/config';
-import { BUNDLED } from './bin/bundled.js';
+import { BUNDLED } from './scripts/bundled.js';
 
 if (!process.features.typescript) {
   throw new Error(
@@ -13,8 +13,8 @@ const SLOW = [
   'commands/{docker,fuzz,merge,targets}',
   'commands/cluster/cluster',
   'docs/{tutorial,reports/reports}',
-  'src/cluster/{rolling-kill,netns/netem}',
-  'src/node/leases',
+  'src/harness/cluster/{rolling-kill,netns/netem}',
+  'src/kv/server/leases',
 ].map((name) => `${name}.cluster.test.ts`);
 const takesAll =
   process.env['CI'] !== undefined || process.argv.some((word) => word.includes('cluster.test'));
@@ -24,19 +24,21 @@ const takesAll =
  * test that changes global state, or that measures threads or memory, must be listed in `NEEDS_ISOLATION`.
  */
 const SHARED =
-  '{workloads,src/{base,checkers,clients,diagram,explore,faults,history,maelstrom,protocols,report,run,scene,sim,trace,wire}}';
+  '{workloads,src/{base,checkers,history,maelstrom,report,harness/{clients,nemesis,plan,runner,shrink,wire},kv/{bugs,codec,explore,protocols,replay,resp,scene,shrink,sim,simulate,trace}}}';
 const NEEDS_ISOLATION = [
-  'src/base/{pasteable,secrets}',
+  'src/base/{pasteable,secrets,modules/import-file}',
   'src/checkers/online/memory',
   'src/history/scratch-file',
-  'src/run/{bugs/finding-arguments,check/brought*,check/check-in-worker,plan/test-setup}',
+  'src/checkers/analyze/{brought*,check-in-worker}',
+  'src/harness/plan/test-setup',
+  'src/kv/bugs/finding-arguments',
 ].map((name) => `${name}.test.ts`);
 
 const NOT_UNIT = ['**/*.cluster.test.ts', 'node_modules/**', 'dist/**'];
 const UNIT = {
   // Some tests terminate threads of their own, which occasionally takes down a parent thread and the whole run.
   pool: 'forks',
-  setupFiles: ['bin/unit-setup.js'],
+  setupFiles: ['scripts/unit-setup.js'],
   sequence: { groupOrder: 0 },
   maxWorkers: '100%', // The default leaves one core idle.
   testTimeout: 30_000,
@@ -49,7 +51,7 @@ const sharedTests = globSync(`${SHARED}/**/*.test.ts`, {
 export default defineConfig({
   test: {
     disableConsoleIntercept: true,
-    globalSetup: 'bin/quick-starts.js',
+    globalSetup: 'scripts/quick-starts.js',
     // Child processes are counted too: they run the sources (started by a test) or the build (started by
     // the start script), which is mapped back for the rooms that live in such processes alone; elsewhere the
     // two mappings of one file would differ and count some branches twice. Threads, what SIGKILL ends,
@@ -60,20 +62,20 @@ export default defineConfig({
       autoAttachSubprocess: true,
       include: [
         '{src,commands,workloads,targets}/**',
-        'dist/{commands,src/{cluster,run,report,tui}}/**/*.js',
+        'dist/{commands,src/{harness,report,cli}}/**/*.js',
       ],
       exclude: [
         '**/*.{test,case,bench}.{ts,tsx}',
         '**/*.{md,txt,d.ts}',
-        '{src,dist/src}/{page,cluster/hosts,cluster/docker/inside}/**',
-        'src/page/**', // runs in a browser
+        '{src,dist/src}/harness/cluster/{hosts,docker/inside}/**',
+        'src/web/playground/**', // runs in a browser
         ...BUNDLED.map((file) => `dist/${file}.js`),
       ],
       excludeAfterRemap: true,
       reporter: [['text', { skipFull: true }], 'json-summary'],
       thresholds: {
-        'src/{protocols,checkers}/**': { branches: 93 },
-        '{src/!(protocols|checkers)/**,commands/**,workloads/**}': { branches: 83 },
+        'src/{kv/protocols,checkers}/**': { branches: 93 },
+        '{src/!(kv|checkers)/**,src/kv/!(protocols)/**,commands/**,workloads/**}': { branches: 83 },
       },
     },
     projects: [
@@ -81,7 +83,9 @@ export default defineConfig({
         extends: true,
         test: {
           name: 'unit',
-          include: ['{src,workloads,targets,commands,examples,bin,bench,docs}/**/*.test.{ts,tsx}'],
+          include: [
+            '{src,workloads,targets,commands,examples,bin,scripts,bench,docs}/**/*.test.{ts,tsx}',
+          ],
           exclude: [...NOT_UNIT, ...sharedTests],
           ...UNIT,
         },
@@ -94,7 +98,9 @@ export default defineConfig({
         extends: true,
         test: {
           name: 'cluster',
-          include: ['{src,workloads,targets,commands,examples,bin,docs}/**/*.cluster.test.ts'],
+          include: [
+            '{src,workloads,targets,commands,examples,bin,scripts,docs}/**/*.cluster.test.ts',
+          ],
           exclude: ['node_modules/**', 'dist/**', ...(takesAll ? [] : SLOW)],
           pool: 'forks',
           sequence: { groupOrder: 1 }, // after the others, and few at a time: real processes keep real time

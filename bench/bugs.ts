@@ -18,20 +18,20 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { arch, cpus, platform, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import type { BugInfo } from '../src/protocols/bug-info.ts';
-import { loadProtocol, PROTOCOL_NAMES } from '../src/protocols/protocols.ts';
-import { bugExamples } from '../src/run/bugs/bug-examples.ts';
-import { bugList } from '../src/run/bugs/bug-list.ts';
-import { bugsPage, type HuntedBugs } from '../src/run/bugs/bug-page.ts';
-import { fuzzRun } from '../src/run/fuzz-run.ts';
+import type { BugInfo } from '../src/kv/protocols/bug-info.ts';
+import { loadProtocol, PROTOCOL_NAMES } from '../src/kv/protocols/protocols.ts';
+import { bugExamples } from '../src/kv/bugs/bug-examples.ts';
+import { bugList } from '../src/kv/bugs/bug-list.ts';
+import { bugsPage, type HuntedBugs } from '../src/kv/bugs/bug-page.ts';
+import { fuzzRun } from '../src/harness/runner/fuzz-run.ts';
 import {
   type Caught,
   type HuntingWorld,
   WORLDS,
   huntExplored,
   huntSimulated,
-} from '../src/run/bugs/hunt-bug.ts';
-import { prepareTest } from '../src/run/plan/test-setup.ts';
+} from '../src/kv/bugs/hunt-bug.ts';
+import { prepareTest } from '../src/harness/plan/test-setup.ts';
 
 const FIGURES = new URL('../docs/bugs.json', import.meta.url);
 const PAGE = new URL('../docs/bugs.md', import.meta.url);

@@ -4,7 +4,7 @@
  *     node bench/check-one.ts FILE [repetitions]
  */
 import { checkPacked } from '../src/checkers/check-packed.ts';
-import { readPacked } from '../src/history/packed/read-packed.ts';
+import { readPacked } from '../src/history/columnar/read-packed.ts';
 
 /** Begins to measure; answers with what reads off the time since. */
 function stopwatch(): () => { ms: number; wall: number } {

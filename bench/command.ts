@@ -15,7 +15,7 @@ import { cpus, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import type { TxnKind } from '../src/history/packed/txns.ts';
+import type { TxnKind } from '../src/history/columnar/txns.ts';
 import { writeHistory } from './check-histories.ts';
 import { workingPorcupine } from './porcupine.ts';
 import { writeTxns } from './txn-histories.ts';

@@ -5,7 +5,7 @@
  */
 import { judgeTxns } from '../src/checkers/elle/judge-transactions.ts';
 import type { Verdict } from '../src/checkers/verdict.ts';
-import { readPacked } from '../src/history/packed/read-packed.ts';
+import { readPacked } from '../src/history/columnar/read-packed.ts';
 
 interface Timed<T> {
   readonly cpuMs: number;

@@ -17,7 +17,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import type { Level } from '../src/checkers/elle/store.case.ts';
-import type { TxnKind } from '../src/history/packed/txns.ts';
+import type { TxnKind } from '../src/history/columnar/txns.ts';
 import { writeTxns } from './txn-histories.ts';
 
 const ONE = fileURLToPath(new URL('./elle-one.ts', import.meta.url));

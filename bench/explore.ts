@@ -8,13 +8,13 @@
  * Rates are per second of processor time of this process, one core, since a busy machine says nothing
  * about the explorer; wall-clock time is printed beside it.
  */
-import { hermes } from '../src/protocols/hermes/hermes.ts';
-import type { Bounds } from '../src/protocols/model/bounds.ts';
+import { hermes } from '../src/kv/protocols/hermes/hermes.ts';
+import type { Bounds } from '../src/kv/protocols/model/bounds.ts';
 import { count } from '../src/base/figures.ts';
-import { ROWS } from '../src/protocols/hermes/configurations.ts';
-import { parseConfiguration } from '../src/explore/configurations.ts';
-import { explore } from '../src/explore/explore.ts';
-import { hermesModel } from '../src/protocols/hermes/model.ts';
+import { ROWS } from '../src/kv/protocols/hermes/configurations.ts';
+import { parseConfiguration } from '../src/kv/explore/configurations.ts';
+import { explore } from '../src/kv/explore/explore.ts';
+import { hermesModel } from '../src/kv/protocols/hermes/model.ts';
 
 interface Measured {
   readonly valid: boolean | 'unknown';

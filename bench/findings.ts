@@ -15,10 +15,10 @@ import { parseArgs } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import { checkHistory } from '../src/checkers/check.ts';
 import { parseHistory } from '../src/history/read.ts';
-import { isProgram } from '../src/modules/is-program.ts';
-import type { Finding } from '../src/run/bugs/finding.ts';
-import { findingNamed, FINDINGS, isShown } from '../src/run/bugs/findings.ts';
-import type { Results } from '../src/run/results.ts';
+import { isProgram } from '../src/base/modules/is-program.ts';
+import type { Finding } from '../src/kv/bugs/finding.ts';
+import { findingNamed, FINDINGS, isShown } from '../src/kv/bugs/findings.ts';
+import type { Results } from '../src/harness/runner/results.ts';
 
 interface Shown {
   readonly seen: Results;

@@ -6,10 +6,10 @@
  * `write` is a whole update at its coordinator (request, two ACKs, answer); `follow` the same update
  * at a follower (INV, VAL); `read` a read of a Valid key.
  */
-import { timingOf } from '../src/protocols/protocol.ts';
-import { NO_EFFECTS, type Config, type Effects } from '../src/protocols/machine.ts';
-import type { HermesMessage, Inv } from '../src/protocols/hermes/messages.ts';
-import { hermesDataPath } from '../src/protocols/hermes/data-path.ts';
+import { timingOf } from '../src/kv/protocols/protocol.ts';
+import { NO_EFFECTS, type Config, type Effects } from '../src/kv/protocols/machine.ts';
+import type { HermesMessage, Inv } from '../src/kv/protocols/hermes/messages.ts';
+import { hermesDataPath } from '../src/kv/protocols/hermes/data-path.ts';
 
 const { machine } = hermesDataPath;
 const KEYS = Array.from({ length: 10_000 }, (_, i) => `key:${i}`);

@@ -5,9 +5,9 @@
  *     node bench/raft.ts [raft|paxos|zab]
  */
 import type { NodeId } from '../src/base/operation.ts';
-import type { Effects } from '../src/protocols/machine.ts';
-import { type Protocol, timingOf } from '../src/protocols/protocol.ts';
-import { loadProtocol } from '../src/protocols/protocols.ts';
+import type { Effects } from '../src/kv/protocols/machine.ts';
+import { type Protocol, timingOf } from '../src/kv/protocols/protocol.ts';
+import { loadProtocol } from '../src/kv/protocols/protocols.ts';
 
 const COMMANDS = 50_000;
 

@@ -8,8 +8,8 @@ import { latin1Text } from '../src/base/encodings.ts';
 import { keep } from '../src/base/memory.ts';
 import { createServer } from 'node:net';
 import { Writer } from '../src/base/bytes.ts';
-import { RequestParser } from '../src/wire/resp-request.ts';
-import { writeBulk, writeNull, writeOk, writeReply } from '../src/wire/resp-write.ts';
+import { RequestParser } from '../src/kv/resp/resp-request.ts';
+import { writeBulk, writeNull, writeOk, writeReply } from '../src/kv/resp/resp-write.ts';
 
 const data = new Map<string, Uint8Array>();
 

@@ -46,7 +46,7 @@ function startRedis(ports: readonly number[]): void {
 }
 
 function startHermes(ports: readonly number[], peerPorts: readonly number[]): void {
-  const main = fileURLToPath(new URL('../src/node/main.ts', import.meta.url));
+  const main = fileURLToPath(new URL('../src/kv/server/main.ts', import.meta.url));
   for (const [i, port] of ports.entries()) {
     const peers = peerPorts.flatMap((p, j) => (j === i ? [] : [`${j + 1}=127.0.0.1:${p}`]));
     start(process.execPath, [

@@ -85,7 +85,13 @@ function startReplicas(ports: readonly number[], peerPorts: readonly number[]): 
         : ['--cpu-prof', '--cpu-prof-dir', profile, '--cpu-prof-name', `n${i + 1}.cpuprofile`];
     return start(
       [
-        ...[source('../src/node/main.ts'), '--id', String(i + 1), '--data', join(dir, `n${i + 1}`)],
+        ...[
+          source('../src/kv/server/main.ts'),
+          '--id',
+          String(i + 1),
+          '--data',
+          join(dir, `n${i + 1}`),
+        ],
         ...['--listen', `127.0.0.1:${port}`, '--peer-listen', `127.0.0.1:${peerPorts[i]}`],
         ...['--peers', peers.join(','), '--bootstrap'],
       ],

@@ -6,15 +6,15 @@
  * checkers, as `hermes fuzz --runtime sim` makes them. Processor time, since a busy machine says nothing
  * about the simulator; wall-clock time is printed beside it.
  */
-import { hermesDataPath } from '../src/protocols/hermes/data-path.ts';
-import { makePlan } from '../src/run/plan/make-plan.ts';
-import type { PlanRequest } from '../src/run/plan/plan-request.ts';
-import { simulatePlan } from '../src/run/simulate/simulate-plan.ts';
-import { prepareTest } from '../src/run/plan/test-setup.ts';
-import { CALM } from '../src/sim/network.case.ts';
-import { drawScenario, type Scenario } from '../src/sim/scenario.case.ts';
-import { simulate } from '../src/sim/simulate.case.ts';
-import { NO_DEADLINE } from '../src/sim/step.ts';
+import { hermesDataPath } from '../src/kv/protocols/hermes/data-path.ts';
+import { makePlan } from '../src/harness/plan/make-plan.ts';
+import type { PlanRequest } from '../src/harness/plan/plan-request.ts';
+import { simulatePlan } from '../src/kv/simulate/simulate-plan.ts';
+import { prepareTest } from '../src/harness/plan/test-setup.ts';
+import { CALM } from '../src/kv/sim/network.case.ts';
+import { drawScenario, type Scenario } from '../src/kv/sim/scenario.case.ts';
+import { simulate } from '../src/kv/sim/simulate.case.ts';
+import { NO_DEADLINE } from '../src/kv/sim/step.ts';
 
 /** What one seed came to. */
 interface Work {

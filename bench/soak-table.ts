@@ -1,6 +1,6 @@
 /** What many runs showed, as tables: the seeds with their verdicts, and the faults by kind. Pure. */
 import { count, duration } from '../src/base/figures.ts';
-import type { FaultResult } from '../src/run/results.ts';
+import type { FaultResult } from '../src/harness/runner/results.ts';
 
 /** One run. */
 export interface SoakRow {

@@ -4,7 +4,7 @@
  */
 import { random } from '../src/base/random.ts';
 import { type Level, storeEvents } from '../src/checkers/elle/store.case.ts';
-import type { TxnKind } from '../src/history/packed/txns.ts';
+import type { TxnKind } from '../src/history/columnar/txns.ts';
 import { Lines } from './check-histories.ts';
 
 /** The same shape, the same file. */

@@ -13,7 +13,7 @@ else {
 async function start() {
   if (process.env.HERMES_HANDED_OVER !== undefined) (await import('./own-node.js')).followParent();
   const { settings } = await import('@oclif/core');
-  const { main } = await import('../src/tui/main.ts');
+  const { main } = await import('../src/cli/main.ts');
   const root = fileURLToPath(new URL('..', import.meta.url));
   const pjson = JSON.parse(await readFile(new URL('../package.json', import.meta.url), 'utf8'));
   settings.enableAutoTranspile = false;
@@ -22,6 +22,6 @@ async function start() {
     target: './commands',
     globPatterns: ['**/*.ts', '!**/*.test.ts'],
   };
-  pjson.oclif.helpClass = './src/tui/help.ts';
+  pjson.oclif.helpClass = './src/cli/help.ts';
   await main({ root, pjson, ignoreManifest: true });
 }

@@ -86,7 +86,7 @@ beforeAll(() => {
     JSON.stringify({ name: 'ends', version: '1.0.0', type: 'module', oclif }),
   );
   for (const [name, body] of Object.entries(COMMANDS)) {
-    const source = `import { HermesCommand } from '../src/tui/hermes-command.js';
+    const source = `import { HermesCommand } from '../src/cli/hermes-command.js';
       import { UserError } from '../src/base/user-error.js';
       export default class Ends extends HermesCommand { ${body} }`;
     writeFileSync(join(root, `dist/commands/${name}.js`), source);

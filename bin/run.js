@@ -6,7 +6,7 @@ import module from 'node:module'; // not { enableCompileCache }: Node 20 has no 
 import { fileURLToPath } from 'node:url';
 import { OLDEST, isTooOld } from './oldest-node.cjs';
 
-const CANNOT_START = 254; // whatever the user can mend; src/tui/ending.ts has the whole table
+const CANNOT_START = 254; // whatever the user can mend; src/cli/ending.ts has the whole table
 const root = fileURLToPath(new URL('..', import.meta.url));
 
 if (isTooOld) await startElsewhere();
@@ -14,7 +14,7 @@ else await start();
 
 async function start() {
   if (process.env.HERMES_HANDED_OVER !== undefined) (await import('./own-node.js')).followParent();
-  const built = ['src/tui/main.js', 'commands'].map((part) => `${root}dist/${part}`);
+  const built = ['src/cli/main.js', 'commands'].map((part) => `${root}dist/${part}`);
   if (!built.every((path) => existsSync(path))) {
     const mend = existsSync(`${root}node_modules`) ? 'npm run build' : 'npm ci';
     refuse('hermes is not built: its folder dist is missing.', `Run ${mend} in ${root}.`);
@@ -23,7 +23,7 @@ async function start() {
   module.enableCompileCache?.();
   if (process.env.DEBUG !== undefined) process.setSourceMapsEnabled(true); // reads a file per module; only stacks need it
   process.env.NODE_ENV ??= 'production';
-  const { main } = await import('../dist/src/tui/main.js');
+  const { main } = await import('../dist/src/cli/main.js');
   await main({ root });
 }
 

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { expect, test, vi } from 'vitest';
 import { sourceConfig } from '../docs/write.ts';
 import { testFolder } from '../src/history/folder.case.ts';
-import { writeCompletion } from '../src/tui/completion.ts';
+import { writeCompletion } from '../src/cli/completion.ts';
 
 const cache = testFolder();
 

@@ -1,6 +1,6 @@
 /** `hermes autocomplete`: the Tab key knows commands and flags. */
-import { HermesCommand } from '../src/tui/hermes-command.ts';
-import { Args } from '../src/tui/oclif.ts';
+import { HermesCommand } from '../src/cli/hermes-command.ts';
+import { Args } from '../src/cli/oclif.ts';
 
 export default class AutocompleteCommand extends HermesCommand {
   static override summary = 'let the shell complete commands and flags';
@@ -20,7 +20,7 @@ export default class AutocompleteCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { args } = await this.parse(AutocompleteCommand);
-    const { SHELLS, writeCompletion } = await import('../src/tui/completion.ts');
+    const { SHELLS, writeCompletion } = await import('../src/cli/completion.ts');
     const { pasteable } = await import('../src/base/pasteable.ts');
     const { UserError } = await import('../src/base/user-error.ts');
     const typed = args.shell ?? this.config.shell;

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { BenchDocument } from '../src/bench/document.ts';
 import { testFolder } from '../src/history/folder.case.ts';
-import { start } from '../src/tui/start.case.ts';
+import { start } from '../src/cli/start.case.ts';
 
 const dir = testFolder();
 

@@ -1,8 +1,8 @@
 /** `hermes bench`: how much stores answer, how soon, side by side under the same load. */
 import { shellWord } from '../src/base/shell-word.ts';
 import { UserError } from '../src/base/user-error.ts';
-import { BENCH_FLAGS } from '../src/tui/bench/flags.ts';
-import { HermesCommand } from '../src/tui/hermes-command.ts';
+import { BENCH_FLAGS } from '../src/cli/bench/flags.ts';
+import { HermesCommand } from '../src/cli/hermes-command.ts';
 
 export default class BenchCommand extends HermesCommand {
   static override summary = 'how fast stores answer, side by side under the same load';
@@ -24,7 +24,7 @@ export default class BenchCommand extends HermesCommand {
     if (flags.compare !== undefined) return this.#compare(flags.compare);
     const { expectWritable, writeWhole } = await import('../src/history/write-whole.ts');
     await expectWritable(flags.page);
-    const { benchSession } = await import('../src/tui/bench/bench-session.ts');
+    const { benchSession } = await import('../src/cli/bench/bench-session.ts');
     const { benchText } = await import('../src/report/bench/bench-text.ts');
     const { benchPage } = await import('../src/report/bench/bench-page.ts');
     const document = await benchSession(flags, {

@@ -1,5 +1,5 @@
 /** `hermes bugs`: the bugs that can be planted, and what each must cause. */
-import { HermesCommand } from '../src/tui/hermes-command.ts';
+import { HermesCommand } from '../src/cli/hermes-command.ts';
 
 export default class BugsCommand extends HermesCommand {
   static override summary = 'the bugs that --bug can plant, and what each must cause';
@@ -9,7 +9,7 @@ export default class BugsCommand extends HermesCommand {
 
   async run(): Promise<object> {
     await this.parse(BugsCommand);
-    const { bugList, bugLines } = await import('../src/run/bugs/bug-list.ts');
+    const { bugList, bugLines } = await import('../src/kv/bugs/bug-list.ts');
     const bugs = bugList();
     for (const line of bugLines(bugs)) this.log(line);
     return { bugs };

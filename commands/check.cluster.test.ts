@@ -4,7 +4,7 @@ import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { testFolder } from '../src/history/folder.case.ts';
-import { start } from '../src/tui/start.case.ts';
+import { start } from '../src/cli/start.case.ts';
 
 const VALID = 'histories/examples/valid.jsonl';
 const INVALID = 'histories/examples/read-while-invalid.jsonl';

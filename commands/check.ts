@@ -1,9 +1,9 @@
 /** `hermes check HISTORY…`: judge saved histories. */
 import type { ColumnMap } from '../src/history/formats/fields.ts';
-import type { FileReport } from '../src/run/check/check-argument.ts';
-import { EXIT, endingOf, endingText } from '../src/tui/ending.ts';
-import { HermesCommand } from '../src/tui/hermes-command.ts';
-import { Args, Flags } from '../src/tui/oclif.ts';
+import type { FileReport } from '../src/checkers/analyze/check-argument.ts';
+import { EXIT, endingOf, endingText } from '../src/cli/ending.ts';
+import { HermesCommand } from '../src/cli/hermes-command.ts';
+import { Args, Flags } from '../src/cli/oclif.ts';
 
 export default class CheckCommand extends HermesCommand {
   static override aliases = ['analyze'];
@@ -122,7 +122,7 @@ export default class CheckCommand extends HermesCommand {
     const { judgedBy } = await import('../src/report/check-flags.ts');
     const { memoryMb } = await import('../src/report/memory-flag.ts');
     const { checkArguments, isRead, shownPath } =
-      await import('../src/run/check/check-argument.ts');
+      await import('../src/checkers/analyze/check-argument.ts');
     const { documents, reportText, tally } = await import('../src/report/check-report.ts');
     const { checkProgress } = await import('../src/report/check-progress.ts');
     const { isFileWaiting } = await import('../src/history/spool.ts');

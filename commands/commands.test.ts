@@ -6,8 +6,8 @@ import { describe, expect, test } from 'vitest';
 import { sourceConfig } from '../docs/write.ts';
 import { WORDS } from '../src/base/words.ts';
 import { fold } from '../src/base/fold.ts';
-import { START } from '../src/tui/help.ts';
-import { commandsPage } from '../src/tui/commands-page.ts';
+import { START } from '../src/cli/help.ts';
+import { commandsPage } from '../src/cli/commands-page.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const config = await sourceConfig();

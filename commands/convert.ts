@@ -1,6 +1,6 @@
 /** `hermes convert HISTORY OUT`: a history in the form of another tool. */
-import { HermesCommand } from '../src/tui/hermes-command.ts';
-import { Args, Flags } from '../src/tui/oclif.ts';
+import { HermesCommand } from '../src/cli/hermes-command.ts';
+import { Args, Flags } from '../src/cli/oclif.ts';
 
 export default class ConvertCommand extends HermesCommand {
   static override summary = 'write a history in the form of another tool';

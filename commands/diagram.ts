@@ -1,6 +1,6 @@
 /** `hermes diagram RUN`: the messages of a traced run, as people draw them on paper. */
-import { HermesCommand } from '../src/tui/hermes-command.ts';
-import { Args, Flags } from '../src/tui/oclif.ts';
+import { HermesCommand } from '../src/cli/hermes-command.ts';
+import { Args, Flags } from '../src/cli/oclif.ts';
 
 export default class DiagramCommand extends HermesCommand {
   static override summary = 'draw the messages of a traced run, with the state of each replica';
@@ -30,7 +30,7 @@ export default class DiagramCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { args, flags } = await this.parse(DiagramCommand);
-    const { diagramRun } = await import('../src/run/replay/diagram-run.ts');
+    const { diagramRun } = await import('../src/kv/replay/diagram-run.ts');
     const diagram = await diagramRun({ ...flags, run: args.run });
     this.log(diagram.text.trimEnd());
     return diagram;

@@ -1,9 +1,9 @@
 /** The commands on containers, end to end: each one a process of its own, as people run them. */
 import { afterAll, describe, expect, test } from 'vitest';
-import { downAll } from '../src/cluster/operate/down.ts';
-import { noDocker, onEngine, ownStateFolder } from '../src/cluster/lab.case.ts';
+import { downAll } from '../src/cli/cluster/down.ts';
+import { noDocker, onEngine, ownStateFolder } from '../src/harness/cluster/lab.case.ts';
 import { testFolder } from '../src/history/folder.case.ts';
-import { type Ended, start } from '../src/tui/start.case.ts';
+import { type Ended, start } from '../src/cli/start.case.ts';
 
 const state = ownStateFolder();
 const store = testFolder();

@@ -1,8 +1,8 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import type { Examination } from '../src/cluster/doctor/examine.ts';
+import type { Examination } from '../src/cli/doctor/examine.ts';
 import { testFolder } from '../src/history/folder.case.ts';
-import { type Ended, start } from '../src/tui/start.case.ts';
+import { type Ended, start } from '../src/cli/start.case.ts';
 
 const folder = testFolder();
 

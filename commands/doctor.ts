@@ -1,6 +1,6 @@
 /** `hermes doctor`: what this machine can and cannot do, measured, and how to mend it. */
-import { EXIT, HermesCommand } from '../src/tui/hermes-command.ts';
-import { Flags } from '../src/tui/oclif.ts';
+import { EXIT, HermesCommand } from '../src/cli/hermes-command.ts';
+import { Flags } from '../src/cli/oclif.ts';
 
 export default class DoctorCommand extends HermesCommand {
   static override summary = 'what this machine can and cannot do, measured, and how to mend it';
@@ -17,10 +17,10 @@ export default class DoctorCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { flags } = await this.parse(DoctorCommand);
-    const { hostNames } = await import('../src/cluster/hosts/host-names.ts');
+    const { hostNames } = await import('../src/harness/cluster/hosts/host-names.ts');
     const hosts = flags.hosts === undefined ? [] : hostNames(flags.hosts);
-    const { examine } = await import('../src/cluster/doctor/examine.ts');
-    const { doctorText } = await import('../src/cluster/doctor/doctor-text.ts');
+    const { examine } = await import('../src/cli/doctor/examine.ts');
+    const { doctorText } = await import('../src/cli/doctor/doctor-text.ts');
     const examination = await examine(hosts);
     this.log(doctorText(examination));
     if (!examination.ready) process.exitCode = EXIT.user;

@@ -1,7 +1,7 @@
 /** `hermes explore`: every state that the replicas can reach, in a small configuration. */
 import { shellWord } from '../src/base/shell-word.ts';
-import { EXPLORE_FLAGS } from '../src/tui/explore/flags.ts';
-import { HermesCommand } from '../src/tui/hermes-command.ts';
+import { EXPLORE_FLAGS } from '../src/cli/explore/flags.ts';
+import { HermesCommand } from '../src/cli/hermes-command.ts';
 
 export default class ExploreCommand extends HermesCommand {
   static override summary = 'look at every state that replicas can reach in a small configuration';
@@ -18,7 +18,7 @@ export default class ExploreCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { flags } = await this.parse(ExploreCommand);
-    const { exploreSession } = await import('../src/tui/explore/explore-session.ts');
+    const { exploreSession } = await import('../src/cli/explore/explore-session.ts');
     const { valid, document } = await exploreSession(flags, {
       again: `${this.config.bin} ${['explore', ...this.argv].map(shellWord).join(' ')}`,
       quiet: this.jsonEnabled(),

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { testFolder } from '../src/history/folder.case.ts';
-import { PROTOCOL_FINDINGS } from '../src/run/bugs/protocol-findings.ts';
+import { PROTOCOL_FINDINGS } from '../src/kv/bugs/protocol-findings.ts';
 
 const program = fileURLToPath(new URL('../bin/dev.js', import.meta.url));
 const store = testFolder();

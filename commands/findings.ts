@@ -1,10 +1,10 @@
 /** `hermes findings`: published anomalies of systems and protocols, and the runs that show them. */
-import { Args, Flags } from '../src/tui/oclif.ts';
-import { HermesCommand } from '../src/tui/hermes-command.ts';
+import { Args, Flags } from '../src/cli/oclif.ts';
+import { HermesCommand } from '../src/cli/hermes-command.ts';
 import { shellWord } from '../src/base/shell-word.ts';
-import type { ReplayedScene } from '../src/run/replay/replay-scene.ts';
-import type { Judged } from '../src/run/bugs/finding.ts';
-import type { NamedTrace } from '../src/run/replay/named-trace.ts';
+import type { ReplayedScene } from '../src/kv/replay/replay-scene.ts';
+import type { Judged } from '../src/kv/bugs/finding.ts';
+import type { NamedTrace } from '../src/kv/replay/named-trace.ts';
 import ExploreCommand from './explore.ts';
 import FuzzCommand from './fuzz.ts';
 import ReplayCommand from './replay.ts';
@@ -34,13 +34,13 @@ export default class FindingsCommand extends HermesCommand {
   async run(): Promise<object> {
     const { args, flags } = await this.parse(FindingsCommand);
     const { FINDINGS, findingLines, findingNamed, isShown } =
-      await import('../src/run/bugs/findings.ts');
+      await import('../src/kv/bugs/findings.ts');
     if (args.name === undefined) {
       for (const line of findingLines(FINDINGS)) this.log(line);
       return { findings: FINDINGS };
     }
     const finding = findingNamed(args.name);
-    const { findingArguments } = await import('../src/run/bugs/finding-arguments.ts');
+    const { findingArguments } = await import('../src/kv/bugs/finding-arguments.ts');
     const run = await findingArguments(finding.run);
     const holds = await findingArguments(finding.holds);
     const rest = ['--seed', String(flags.seed), '--store', flags.store];

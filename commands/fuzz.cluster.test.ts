@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
 import { testFolder } from '../src/history/folder.case.ts';
-import type { Results } from '../src/run/results.ts';
-import { start } from '../src/tui/start.case.ts';
+import type { Results } from '../src/harness/runner/results.ts';
+import { start } from '../src/cli/start.case.ts';
 
 const dir = testFolder();
 const store = join(dir, 'histories');

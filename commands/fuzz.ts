@@ -1,8 +1,8 @@
 /** `hermes fuzz`: run a workload while things break, record what clients saw, judge it. */
-import type { Batch } from '../src/run/fuzz-batch.ts';
-import type { Results } from '../src/run/results.ts';
-import { FUZZ_FLAGS } from '../src/tui/fuzz/flags.ts';
-import { HermesCommand } from '../src/tui/hermes-command.ts';
+import type { Batch } from '../src/harness/runner/fuzz-batch.ts';
+import type { Results } from '../src/harness/runner/results.ts';
+import { FUZZ_FLAGS } from '../src/cli/fuzz/flags.ts';
+import { HermesCommand } from '../src/cli/hermes-command.ts';
 
 export default class FuzzCommand extends HermesCommand {
   static override aliases = ['test'];
@@ -33,8 +33,8 @@ export default class FuzzCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { flags } = await this.parse(FuzzCommand);
-    const { fuzzSession, printPlan } = await import('../src/tui/fuzz/fuzz-session.ts');
-    const { requestOf, sessionOptionsOf } = await import('../src/tui/fuzz/fuzz-flags.ts');
+    const { fuzzSession, printPlan } = await import('../src/cli/fuzz/fuzz-session.ts');
+    const { requestOf, sessionOptionsOf } = await import('../src/cli/fuzz/fuzz-flags.ts');
     const options = {
       ...sessionOptionsOf(flags),
       request: requestOf(flags),
@@ -49,7 +49,7 @@ export default class FuzzCommand extends HermesCommand {
       [flags.image === undefined ? 'bin' : 'image']: flags.against,
     };
     if (flags.against !== undefined) {
-      const { prepareTest } = await import('../src/run/plan/test-setup.ts');
+      const { prepareTest } = await import('../src/harness/plan/test-setup.ts');
       await prepareTest(other); // that it is missing is told before the first run
     }
     const { valid, toothless, runs, simulated, shard } = await fuzzSession(options);

@@ -1,6 +1,6 @@
 /** `hermes help WORD`: a word of the field, or the help of a command. */
-import { HermesCommand } from '../src/tui/hermes-command.ts';
-import { Args, Flags } from '../src/tui/oclif.ts';
+import { HermesCommand } from '../src/cli/hermes-command.ts';
+import { Args, Flags } from '../src/cli/oclif.ts';
 
 export default class HelpCommand extends HermesCommand {
   static override summary = 'explain a word in three sentences, or a command';
@@ -19,13 +19,13 @@ export default class HelpCommand extends HermesCommand {
   async run(): Promise<object> {
     const { argv, flags } = await this.parse(HelpCommand);
     if (flags.markdown) {
-      const { commandsPage } = await import('../src/tui/commands-page.ts');
+      const { commandsPage } = await import('../src/cli/commands-page.ts');
       const markdown = commandsPage(this.config);
       // A document, for no terminal: as it stands.
       if (!this.jsonEnabled()) process.stdout.write(markdown);
       return { markdown };
     }
-    const { explain } = await import('../src/tui/explain.ts');
+    const { explain } = await import('../src/cli/explain.ts');
     return explain(argv.map(String), this.config, this.jsonEnabled());
   }
 }

@@ -1,5 +1,5 @@
 /** `hermes maelstrom` without one of its commands: says which there are. */
-import { HermesCommand } from '../src/tui/hermes-command.ts';
+import { HermesCommand } from '../src/cli/hermes-command.ts';
 
 export default class MaelstromCommand extends HermesCommand {
   static override summary = "Maelstrom's commands, without the JVM";

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { testFolder } from '../src/history/folder.case.ts';
-import { type Ended, start } from '../src/tui/start.case.ts';
+import { type Ended, start } from '../src/cli/start.case.ts';
 
 const dir = testFolder();
 

@@ -1,6 +1,6 @@
 /** `hermes merge FILE…`: one verdict on all shards of a batch. */
-import { HermesCommand } from '../src/tui/hermes-command.ts';
-import { Args, Flags } from '../src/tui/oclif.ts';
+import { HermesCommand } from '../src/cli/hermes-command.ts';
+import { Args, Flags } from '../src/cli/oclif.ts';
 
 export default class MergeCommand extends HermesCommand {
   static override summary = 'join the shards of a batch: one verdict on all of its seeds';
@@ -21,9 +21,9 @@ export default class MergeCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { args, flags } = await this.parse(MergeCommand);
-    const { readShards } = await import('../src/run/shards/read-shards.ts');
-    const { mergeShards } = await import('../src/run/shards/merge-shards.ts');
-    const { mergedDocument, mergedLines } = await import('../src/tui/fuzz/merged-text.ts');
+    const { readShards } = await import('../src/cli/merge/read-shards.ts');
+    const { mergeShards } = await import('../src/cli/merge/merge-shards.ts');
+    const { mergedDocument, mergedLines } = await import('../src/cli/fuzz/merged-text.ts');
     const { junitXml } = await import('../src/report/junit.ts');
     const { writeWhole } = await import('../src/history/write-whole.ts');
     const { found, unread } = await readShards(args.file);

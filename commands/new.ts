@@ -1,6 +1,6 @@
 /** `hermes new workload`, `hermes new target`: files to begin with. */
-import { HermesCommand } from '../src/tui/hermes-command.ts';
-import { Args } from '../src/tui/oclif.ts';
+import { HermesCommand } from '../src/cli/hermes-command.ts';
+import { Args } from '../src/cli/oclif.ts';
 
 export default class NewCommand extends HermesCommand {
   static override summary = 'write a file to begin with: a workload, or a system of your own';
@@ -18,7 +18,7 @@ export default class NewCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { args } = await this.parse(NewCommand);
-    const { writeNewFile } = await import('../src/tui/new-file.ts');
+    const { writeNewFile } = await import('../src/cli/new-file.ts');
     const made = await writeNewFile(args.kind, args.name ?? args.kind);
     this.log(`✔ ${made.file}`);
     for (const line of made.uses) this.log(`  try          ${line}`);

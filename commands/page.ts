@@ -1,6 +1,6 @@
 /** `hermes page FILE`: hermes in a browser, as one file. */
-import { HermesCommand } from '../src/tui/hermes-command.ts';
-import { Args, Flags } from '../src/tui/oclif.ts';
+import { HermesCommand } from '../src/cli/hermes-command.ts';
+import { Args, Flags } from '../src/cli/oclif.ts';
 
 export default class PageCommand extends HermesCommand {
   static override summary = 'write hermes as a page for a browser, in one file';
@@ -19,7 +19,7 @@ export default class PageCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { args, flags } = await this.parse(PageCommand);
-    const { pageText } = await import('../src/run/page-text.ts');
+    const { pageText } = await import('../src/web/page-text.ts');
     const { expectWritable, writeWhole } = await import('../src/history/write-whole.ts');
     await expectWritable(args.file);
     const text = await pageText();

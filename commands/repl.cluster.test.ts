@@ -2,9 +2,9 @@ import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { findTool } from '../src/cluster/netns/tool.ts';
+import { findTool } from '../src/harness/cluster/netns/tool.ts';
 import { testFolder } from '../src/history/folder.case.ts';
-import { type Ended, start } from '../src/tui/start.case.ts';
+import { type Ended, start } from '../src/cli/start.case.ts';
 
 const dev = fileURLToPath(new URL('../bin/dev.js', import.meta.url));
 const state = testFolder();

@@ -1,6 +1,6 @@
 /** `hermes repl`: a prompt on a running cluster. */
-import { EXIT, HermesCommand } from '../src/tui/hermes-command.ts';
-import { Args, Flags } from '../src/tui/oclif.ts';
+import { EXIT, HermesCommand } from '../src/cli/hermes-command.ts';
+import { Args, Flags } from '../src/cli/oclif.ts';
 
 export default class ReplCommand extends HermesCommand {
   static override summary = 'talk to the nodes of a running cluster at a prompt';
@@ -20,7 +20,7 @@ export default class ReplCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { args, flags } = await this.parse(ReplCommand);
-    const { runRepl } = await import('../src/tui/repl/repl.ts');
+    const { runRepl } = await import('../src/cli/repl/repl.ts');
     const result = await runRepl({
       cluster: flags.name,
       node: args.node,

@@ -1,6 +1,6 @@
 /** `hermes replay RUN`: a recorded run, or a named trace of the protocol, once more. */
-import { HermesCommand } from '../src/tui/hermes-command.ts';
-import { Args, Flags } from '../src/tui/oclif.ts';
+import { HermesCommand } from '../src/cli/hermes-command.ts';
+import { Args, Flags } from '../src/cli/oclif.ts';
 
 export default class ReplayCommand extends HermesCommand {
   static override summary = 'run a recorded run again, or step through a named trace';
@@ -40,23 +40,23 @@ export default class ReplayCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { args, flags } = await this.parse(ReplayCommand);
-    const { isScene } = await import('../src/run/replay/replay-scene.ts');
+    const { isScene } = await import('../src/kv/replay/replay-scene.ts');
     if (args.run !== undefined && isScene(args.run)) return this.#scene(args.run);
-    const { isTraceName } = await import('../src/run/replay/named-trace.ts');
+    const { isTraceName } = await import('../src/kv/replay/named-trace.ts');
     if (args.run !== undefined && (await isTraceName(args.run)))
       return this.#named(args.run, flags.rules ?? 'ours');
     const { isTestFolder } = await import('../src/maelstrom/store/stored-test.ts');
     if (args.run !== undefined && isTestFolder(args.run)) return this.#nodes(args.run);
     if (flags.trace) return this.#trace(args.run, flags.store);
     const { replayRun, replayScenario, replayText } =
-      await import('../src/run/replay/replay-run.ts');
-    const { readScenario } = await import('../src/run/replay/scenario.ts');
+      await import('../src/kv/replay/replay-run.ts');
+    const { readScenario } = await import('../src/kv/replay/scenario.ts');
     const scenario = args.run === undefined ? undefined : await readScenario(args.run);
     const { runText } = await import('../src/report/run-text.ts');
     const { pageOfRun } = await import('../src/report/html/run-page.ts');
-    const { runFigure } = await import('../src/report/figure/throughput-figure.ts');
-    const { listenToSignals } = await import('../src/tui/fuzz/signals.ts');
-    const { plainView } = await import('../src/tui/fuzz/plain-view.ts');
+    const { runFigure } = await import('../src/report/charts/throughput-figure.ts');
+    const { listenToSignals } = await import('../src/cli/fuzz/signals.ts');
+    const { plainView } = await import('../src/cli/fuzz/plain-view.ts');
     using signals = listenToSignals(() => this.note('finishing: the history so far is judged'));
     const view = this.silent ? undefined : plainView((line) => this.note(line));
     try {
@@ -95,7 +95,7 @@ export default class ReplayCommand extends HermesCommand {
 
   /** What the page for browsers plays. */
   async #scene(text: string): Promise<object> {
-    const { replayScene } = await import('../src/run/replay/replay-scene.ts');
+    const { replayScene } = await import('../src/kv/replay/replay-scene.ts');
     const replayed = await replayScene(text);
     this.log(replayed.diagram.trimEnd());
     const { valid, step } = replayed;
@@ -112,7 +112,7 @@ export default class ReplayCommand extends HermesCommand {
   }
 
   async #trace(run: string | undefined, store: string): Promise<object> {
-    const { replayTrace, traceReplayText } = await import('../src/run/replay/replay-trace.ts');
+    const { replayTrace, traceReplayText } = await import('../src/kv/replay/replay-trace.ts');
     const taken = await replayTrace(run, store);
     this.log(traceReplayText(taken));
     this.exitWith(taken.steps === 0 ? 'unknown' : taken.valid);
@@ -120,14 +120,14 @@ export default class ReplayCommand extends HermesCommand {
   }
 
   async #named(name: string, rules: 'ours' | 'published'): Promise<object> {
-    const { namedTrace } = await import('../src/run/replay/named-trace.ts');
-    const { drawText } = await import('../src/diagram/draw-text.ts');
+    const { namedTrace } = await import('../src/kv/replay/named-trace.ts');
+    const { drawText } = await import('../src/base/diagram/draw-text.ts');
     const trace = await namedTrace(name, { rules });
     const broken = trace.broken.map(({ invariant, message }) => `${invariant}: ${message}`);
     const title = `${trace.name}, ${rules === 'ours' ? 'our rules' : 'the published rules'}: ${trace.about}`;
     this.log(drawText(trace.events, { clock: 'steps', title, notes: broken }).trimEnd());
-    const { sceneOfTrace } = await import('../src/run/replay/told-trace.ts');
-    const { pageLink } = await import('../src/run/page-text.ts');
+    const { sceneOfTrace } = await import('../src/kv/replay/told-trace.ts');
+    const { pageLink } = await import('../src/web/page-text.ts');
     const scene = sceneOfTrace(trace);
     if (scene === undefined) return trace;
     const page = await pageLink(scene);

@@ -1,7 +1,7 @@
 /** `hermes replica`: one replica in the foreground, as by hand in three terminals. */
-import { REPLICA_FLAGS, type ReplicaFlag } from '../src/node/replica-flags.ts';
-import { HermesCommand } from '../src/tui/hermes-command.ts';
-import { Flags, type Interfaces } from '../src/tui/oclif.ts';
+import { REPLICA_FLAGS, type ReplicaFlag } from '../src/kv/server/replica-flags.ts';
+import { HermesCommand } from '../src/cli/hermes-command.ts';
+import { Flags, type Interfaces } from '../src/cli/oclif.ts';
 
 export default class ReplicaCommand extends HermesCommand {
   static override summary = 'run one replica in the foreground';
@@ -17,7 +17,7 @@ export default class ReplicaCommand extends HermesCommand {
 
   async run(): Promise<object> {
     await this.parse(ReplicaCommand);
-    const { runReplica } = await import('../src/node/main.ts');
+    const { runReplica } = await import('../src/kv/server/main.ts');
     return runReplica(this.argv.filter((arg) => arg !== '--json'));
   }
 }

@@ -1,6 +1,6 @@
 /** `hermes report RUN`: a page that shows the run. */
-import { HermesCommand } from '../src/tui/hermes-command.ts';
-import { Args, Flags } from '../src/tui/oclif.ts';
+import { HermesCommand } from '../src/cli/hermes-command.ts';
+import { Args, Flags } from '../src/cli/oclif.ts';
 
 export default class ReportCommand extends HermesCommand {
   static override summary =

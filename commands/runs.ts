@@ -1,6 +1,6 @@
 /** `hermes runs`: what was run, and what came out. */
-import { HermesCommand } from '../src/tui/hermes-command.ts';
-import { Flags } from '../src/tui/oclif.ts';
+import { HermesCommand } from '../src/cli/hermes-command.ts';
+import { Flags } from '../src/cli/oclif.ts';
 
 export default class RunsCommand extends HermesCommand {
   static override summary = 'list the recorded runs, the newest first';
@@ -24,7 +24,7 @@ export default class RunsCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { flags } = await this.parse(RunsCommand);
-    const { findKept } = await import('../src/run/replay/kept-runs.ts');
+    const { findKept } = await import('../src/kv/replay/kept-runs.ts');
     const { keptRows } = await import('../src/report/kept-text.ts');
     const { store, limit, verdict, workload } = flags;
     const { runs, more } = await findKept(store, { limit, verdict, workload });

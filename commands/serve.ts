@@ -1,6 +1,6 @@
 /** `hermes serve`: the recorded runs in a browser. */
-import { HermesCommand } from '../src/tui/hermes-command.ts';
-import { Flags } from '../src/tui/oclif.ts';
+import { HermesCommand } from '../src/cli/hermes-command.ts';
+import { Flags } from '../src/cli/oclif.ts';
 
 export default class ServeCommand extends HermesCommand {
   static override summary =
@@ -24,8 +24,8 @@ export default class ServeCommand extends HermesCommand {
 
   async run(): Promise<never> {
     const { flags } = await this.parse(ServeCommand);
-    const { listen } = await import('../src/serve/listen.ts');
-    const { pageText } = await import('../src/run/page-text.ts');
+    const { listen } = await import('../src/web/server/listen.ts');
+    const { pageText } = await import('../src/web/page-text.ts');
     const { url } = await listen(
       {
         store: flags.store,

@@ -1,7 +1,7 @@
 /** `hermes shrink RUN`: the smallest plan that fails as the run did. */
 import { dirname } from 'node:path';
-import { HermesCommand } from '../src/tui/hermes-command.ts';
-import { Args, Flags } from '../src/tui/oclif.ts';
+import { HermesCommand } from '../src/cli/hermes-command.ts';
+import { Args, Flags } from '../src/cli/oclif.ts';
 
 export default class ShrinkCommand extends HermesCommand {
   static override summary = 'make a failing run as small as it can be, and draw what goes wrong';
@@ -39,8 +39,8 @@ export default class ShrinkCommand extends HermesCommand {
       const json = this.jsonEnabled() ? ['--json'] : [];
       return this.config.runCommand('maelstrom:shrink', [args.run, ...json]);
     }
-    const { shrinkRun, sizeText } = await import('../src/run/shrink/shrink-run.ts');
-    const { listenToSignals } = await import('../src/tui/fuzz/signals.ts');
+    const { shrinkRun, sizeText } = await import('../src/cli/shrink/shrink-run.ts');
+    const { listenToSignals } = await import('../src/cli/fuzz/signals.ts');
     using signals = listenToSignals(() => this.note('finishing: the smallest so far is kept'));
     const result = await shrinkRun({
       run: args.run,

@@ -2,11 +2,11 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { Results } from '../src/run/results.ts';
-import { noDocker } from '../src/cluster/lab.case.ts';
+import type { Results } from '../src/harness/runner/results.ts';
+import { noDocker } from '../src/harness/cluster/lab.case.ts';
 import { testFolder } from '../src/history/folder.case.ts';
-import { targetList } from '../src/run/plan/target-list.ts';
-import { start } from '../src/tui/start.case.ts';
+import { targetList } from '../src/harness/plan/target-list.ts';
+import { start } from '../src/cli/start.case.ts';
 
 const dir = testFolder();
 

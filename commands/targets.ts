@@ -1,5 +1,5 @@
 /** `hermes targets`: systems that hermes can test beside its own. */
-import { HermesCommand } from '../src/tui/hermes-command.ts';
+import { HermesCommand } from '../src/cli/hermes-command.ts';
 
 export default class TargetsCommand extends HermesCommand {
   static override summary = 'systems of others that --target tests, and what is installed';
@@ -13,7 +13,7 @@ export default class TargetsCommand extends HermesCommand {
 
   async run(): Promise<object> {
     await this.parse(TargetsCommand);
-    const { targetLines, targetList } = await import('../src/run/plan/target-list.ts');
+    const { targetLines, targetList } = await import('../src/harness/plan/target-list.ts');
     const targets = await targetList();
     for (const line of targetLines(targets)) this.log(line);
     return { targets };

@@ -2,11 +2,11 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
-import { noDocker } from '../src/cluster/lab.case.ts';
+import { noDocker } from '../src/harness/cluster/lab.case.ts';
 import { testFolder } from '../src/history/folder.case.ts';
-import type { ShrinkResult } from '../src/run/shrink/shrink-trial.ts';
-import type { TraceReplay } from '../src/run/replay/replay-trace.ts';
-import { type Ended, start } from '../src/tui/start.case.ts';
+import type { ShrinkResult } from '../src/harness/shrink/shrink-trial.ts';
+import type { TraceReplay } from '../src/kv/replay/replay-trace.ts';
+import { type Ended, start } from '../src/cli/start.case.ts';
 
 const dir = testFolder();
 const env = { HERMES_STATE: join(dir, 'state'), CI: '1' };

@@ -13,4 +13,4 @@ FROM base AS program
 COPY package.json /opt/hermes/
 COPY dist/src /opt/hermes/src
 ENV NODE_ENV=production
-ENTRYPOINT ["/usr/local/bin/node", "/opt/hermes/src/cluster/docker/inside/by-hand.js"]
+ENTRYPOINT ["/usr/local/bin/node", "/opt/hermes/src/harness/cluster/docker/inside/by-hand.js"]

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { CHECKER_NAMES } from '../src/checkers/check-names.ts';
 import { builtInWorkloads, withTables } from './checks-page.ts';
-import { WORKLOADS } from '../src/run/plan/user-modules.ts';
+import { WORKLOADS } from '../src/harness/plan/user-modules.ts';
 
 const page = readFileSync(new URL('checkers.md', import.meta.url), 'utf8');
 

@@ -2,8 +2,8 @@
 import { MODEL_NAMES as CONSISTENCY_MODELS } from '../src/checkers/elle/models.ts';
 import { MODEL_NAMES, OPERATIONS, kindOfModel } from '../src/checkers/models/models.ts';
 import { PROPERTIES } from '../src/checkers/properties/properties.ts';
-import type { Workload } from '../src/clients/workload.ts';
-import { WORKLOADS, loadWorkload } from '../src/run/plan/user-modules.ts';
+import type { Workload } from '../src/harness/clients/workload.ts';
+import { WORKLOADS, loadWorkload } from '../src/harness/plan/user-modules.ts';
 
 const TABLE = /<!-- table: (\S+) -->\n[\s\S]*?<!-- \/table -->/g;
 

@@ -5,13 +5,13 @@
  *     <!-- drawn: explore 2-w11-r10 M9 linearizable -->       the shortest way to what is wrong
  *     <!-- /drawn -->
  */
-import { drawText } from '../src/diagram/draw-text.ts';
-import { parseConfiguration } from '../src/explore/configurations.ts';
-import { explore } from '../src/explore/explore.ts';
-import { hermesModel } from '../src/protocols/hermes/model.ts';
-import { planBugs } from '../src/run/plan/make-plan.ts';
-import { hermes } from '../src/protocols/hermes/hermes.ts';
-import { type Rules, namedTrace } from '../src/run/replay/named-trace.ts';
+import { drawText } from '../src/base/diagram/draw-text.ts';
+import { parseConfiguration } from '../src/kv/explore/configurations.ts';
+import { explore } from '../src/kv/explore/explore.ts';
+import { hermesModel } from '../src/kv/protocols/hermes/model.ts';
+import { planBugs } from '../src/harness/plan/make-plan.ts';
+import { hermes } from '../src/kv/protocols/hermes/hermes.ts';
+import { type Rules, namedTrace } from '../src/kv/replay/named-trace.ts';
 
 const BLOCK = /<!-- drawn: (.*?) -->\n[\s\S]*?<!-- \/drawn -->/g;
 

@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { random } from '../src/base/random.ts';
-import { FAULT_KINDS, type FaultKind, type Nemesis } from '../src/faults/fault.ts';
-import { makeSchedule, type Able } from '../src/faults/fault-schedule.ts';
-import { KINDS, shapeNames } from '../src/faults/kinds.ts';
-import { parseNemesis } from '../src/faults/nemesis.ts';
-import { keepsPromises } from '../src/faults/promises.ts';
+import { FAULT_KINDS, type FaultKind, type Nemesis } from '../src/harness/nemesis/fault.ts';
+import { makeSchedule, type Able } from '../src/harness/nemesis/fault-schedule.ts';
+import { KINDS, shapeNames } from '../src/harness/nemesis/kinds.ts';
+import { parseNemesis } from '../src/harness/nemesis/nemesis.ts';
+import { keepsPromises } from '../src/harness/nemesis/promises.ts';
 
 const page = readFileSync(fileURLToPath(new URL('faults.md', import.meta.url)), 'utf8');
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];

@@ -3,9 +3,9 @@ import { describe, expect, test } from 'vitest';
 import type { ShownEvent } from '../src/base/trace-event.ts';
 import { checkHistory } from '../src/checkers/check.ts';
 import type { HistoryEvent } from '../src/history/event.ts';
-import { FINDINGS } from '../src/protocols/hermes/findings.ts';
-import { hermes } from '../src/protocols/hermes/hermes.ts';
-import { namedTrace, type Rules } from '../src/run/replay/named-trace.ts';
+import { FINDINGS } from '../src/kv/protocols/hermes/findings.ts';
+import { hermes } from '../src/kv/protocols/hermes/hermes.ts';
+import { namedTrace, type Rules } from '../src/kv/replay/named-trace.ts';
 import { findingsDoc } from './write.ts';
 
 test(

@@ -2,8 +2,8 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { checkArgument } from '../src/run/check/check-argument.ts';
-import type { CheckDocument } from '../src/run/check/check-document.ts';
+import { checkArgument } from '../src/checkers/analyze/check-argument.ts';
+import type { CheckDocument } from '../src/checkers/analyze/check-document.ts';
 import type { CheckRequest } from '../src/checkers/check.ts';
 
 let dir = '';

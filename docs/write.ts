@@ -3,11 +3,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { Config, settings } from '@oclif/core';
 import { wordsPage } from '../src/base/words.ts';
-import { bugList } from '../src/run/bugs/bug-list.ts';
-import { bugExamples } from '../src/run/bugs/bug-examples.ts';
-import { bugsPage, type HuntedBugs } from '../src/run/bugs/bug-page.ts';
+import { bugList } from '../src/kv/bugs/bug-list.ts';
+import { bugExamples } from '../src/kv/bugs/bug-examples.ts';
+import { bugsPage, type HuntedBugs } from '../src/kv/bugs/bug-page.ts';
 import { builtInWorkloads, withTables } from './checks-page.ts';
-import { commandsPage } from '../src/tui/commands-page.ts';
+import { commandsPage } from '../src/cli/commands-page.ts';
 import { withDrawnBlocks } from './drawn-blocks.ts';
 import { filled } from './fenced-blocks.ts';
 
@@ -22,7 +22,7 @@ export async function sourceConfig(): Promise<Config> {
     target: './commands',
     globPatterns: ['**/*.ts', '!**/*.test.ts'],
   };
-  pjson.oclif.helpClass = './src/tui/help.ts';
+  pjson.oclif.helpClass = './src/cli/help.ts';
   return Config.load({ root, pjson, ignoreManifest: true });
 }
 

@@ -17,13 +17,19 @@ export {
   type CheckTransactionsOptions,
 } from './checkers/user-checks.ts';
 export type { Anomaly, Limits, Verdict } from './checkers/verdict.ts';
-export type { Workload, WorkloadOptions } from './clients/workload.ts';
-export type { Fault, FaultKind, FaultReport, Nemesis, NemesisOptions } from './faults/fault.ts';
+export type { Workload, WorkloadOptions } from './harness/clients/workload.ts';
+export type {
+  Fault,
+  FaultKind,
+  FaultReport,
+  Nemesis,
+  NemesisOptions,
+} from './harness/nemesis/fault.ts';
 export type { History, HistoryEvent, NemesisEvent } from './history/event.ts';
 export { record, type Recording } from './history/record.ts';
-export { type Connection, type ConnectOptions, connect } from './replicated/connect.ts';
-export { type Served, type ServeOptions, serve } from './replicated/serve.ts';
-export type { LogGroup, LogRecords, ReplicaLog } from './node/replica-log.ts';
-export type { StateMachine } from './replicated/state-machine.ts';
-export { fuzz, type FuzzOptions } from './run/fuzz.ts';
-export type { Client, NodeInfo, Program, Responses, Target } from './system/system.ts';
+export { type Connection, type ConnectOptions, connect } from './kv/replicated/connect.ts';
+export { type Served, type ServeOptions, serve } from './kv/replicated/serve.ts';
+export type { LogGroup, LogRecords, ReplicaLog } from './kv/server/replica-log.ts';
+export type { StateMachine } from './kv/replicated/state-machine.ts';
+export { fuzz, type FuzzOptions } from './harness/runner/fuzz.ts';
+export type { Client, NodeInfo, Program, Responses, Target } from './harness/target.ts';

@@ -2,10 +2,10 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
-import { nodesAt } from '../src/cluster/open-at.ts';
-import { decodeBson, type Document, encodeBson } from '../src/cluster/targets/bson.ts';
-import { MongoClient, MongoError } from '../src/cluster/targets/mongodb-client.ts';
-import type { NodeInfo, Target } from '../src/system/system.ts';
+import { nodesAt } from '../src/harness/cluster/open-at.ts';
+import { decodeBson, type Document, encodeBson } from './mongodb/bson.ts';
+import { MongoClient, MongoError } from './mongodb/mongodb-client.ts';
+import type { NodeInfo, Target } from '../src/harness/target.ts';
 import galera from './galera.ts';
 import mariadb from './mariadb.ts';
 import mongodb from './mongodb.ts';

@@ -5,8 +5,8 @@ import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { outcomeOfAnswer, outcomeOfThrown } from '../src/base/answer.ts';
 import type { Op, Outcome } from '../src/base/operation.ts';
-import { nodesAt } from '../src/cluster/open-at.ts';
-import type { NodeInfo } from '../src/system/system.ts';
+import { nodesAt } from '../src/harness/cluster/open-at.ts';
+import type { NodeInfo } from '../src/harness/target.ts';
 import etcd from './etcd.ts';
 
 const { signal } = new AbortController();

@@ -1,19 +1,12 @@
 /** etcd 3.4 and later, through its JSON gateway. */
 import type { Mode } from '../src/base/mode.ts';
 import { Definite, type Op, type Value } from '../src/base/operation.ts';
-import {
-  call,
-  encoded,
-  type Json,
-  keyName,
-  runRange,
-  valueOf,
-} from '../src/cluster/targets/etcd-client.ts';
-import { etcdSetting } from '../src/cluster/targets/etcd-flags.ts';
-import { LeaseLocks, revokeLeases } from '../src/cluster/targets/etcd-locks.ts';
-import { EtcdWatch } from '../src/cluster/targets/etcd-watch.ts';
-import { onAnyNode } from '../src/cluster/targets/run-namespace.ts';
-import type { NodeInfo, NodePlace, Program, StartOptions, Target } from '../src/system/system.ts';
+import { call, encoded, type Json, keyName, runRange, valueOf } from './etcd/client.ts';
+import { etcdSetting } from './etcd/flags.ts';
+import { LeaseLocks, revokeLeases } from './etcd/locks.ts';
+import { EtcdWatch } from './etcd/watch.ts';
+import { onAnyNode } from './shared/run-namespace.ts';
+import type { NodeInfo, NodePlace, Program, StartOptions, Target } from '../src/harness/target.ts';
 
 const LOCK_CAVEAT =
   'The lock workload checks mutual exclusion, which etcd does not promise: a lease can expire while its client still uses the lock.';

@@ -1,14 +1,9 @@
 /** MariaDB with Galera: every node takes writes, and each commit is certified by all. */
-import { awaitReplication } from '../src/cluster/targets/await-replication.ts';
-import { withConnection } from '../src/cluster/targets/message-client.ts';
-import { MysqlClient } from '../src/cluster/targets/mysql-client.ts';
-import {
-  connectMysql,
-  createTable,
-  dropDatabase,
-  peekMysql,
-} from '../src/cluster/targets/mysql-database.ts';
-import type { NodeInfo, NodePlace, Program, StartOptions, Target } from '../src/system/system.ts';
+import { awaitReplication } from './shared/await-replication.ts';
+import { withConnection } from './shared/message-client.ts';
+import { MysqlClient } from './mysql/client.ts';
+import { connectMysql, createTable, dropDatabase, peekMysql } from './mysql/database.ts';
+import type { NodeInfo, NodePlace, Program, StartOptions, Target } from '../src/harness/target.ts';
 import { serverOf } from './mariadb.ts';
 
 const LIBRARY = 'libgalera_smm.so';

@@ -1,13 +1,8 @@
 /** MariaDB: one node by itself. Galera, which joins several, is a target of its own. */
-import type { NodeInfo, Program, Target } from '../src/system/system.ts';
-import { MysqlClient } from '../src/cluster/targets/mysql-client.ts';
-import {
-  connectMysql,
-  createTable,
-  dropDatabase,
-  peekMysql,
-} from '../src/cluster/targets/mysql-database.ts';
-import { LONG_FORK_CAVEAT } from '../src/cluster/targets/sql-operations.ts';
+import type { NodeInfo, Program, Target } from '../src/harness/target.ts';
+import { MysqlClient } from './mysql/client.ts';
+import { connectMysql, createTable, dropDatabase, peekMysql } from './mysql/database.ts';
+import { LONG_FORK_CAVEAT } from './sql/operations.ts';
 
 const MODES = [
   {

@@ -1,20 +1,20 @@
 /** MongoDB 5.0 and later: a replica set, which the first node founds. */
 import { Unavailable, type Value } from '../src/base/operation.ts';
 import { within } from '../src/base/within.ts';
-import { awaitReplication } from '../src/cluster/targets/await-replication.ts';
-import type { Document } from '../src/cluster/targets/bson.ts';
-import { withConnection } from '../src/cluster/targets/message-client.ts';
-import { MongoClient, ServerTimes } from '../src/cluster/targets/mongodb-client.ts';
+import { awaitReplication } from './shared/await-replication.ts';
+import type { Document } from './mongodb/bson.ts';
+import { withConnection } from './shared/message-client.ts';
+import { MongoClient, ServerTimes } from './mongodb/mongodb-client.ts';
 import {
   type Concerns,
   findKey,
   invokeMongo,
   type MongoKeys,
-} from '../src/cluster/targets/mongodb-operations.ts';
-import { closedIfLate } from '../src/cluster/targets/open-socket.ts';
-import { isExternal, onAnyNode, runNamespace } from '../src/cluster/targets/run-namespace.ts';
-import type { Address } from '../src/cluster/testbed/network.ts';
-import type { Client, NodeInfo, NodePlace, Program, Target } from '../src/system/system.ts';
+} from './mongodb/mongodb-operations.ts';
+import { closedIfLate } from '../src/harness/target/open-socket.ts';
+import { isExternal, onAnyNode, runNamespace } from './shared/run-namespace.ts';
+import type { Address } from '../src/harness/cluster/testbed/network.ts';
+import type { Client, NodeInfo, NodePlace, Program, Target } from '../src/harness/target.ts';
 
 /** The guarantees of a single server, which the modes `local` and `w1` keep only until a failover. */
 const SINGLE_SERVER = ['linearizable', 'snapshot-isolation'];

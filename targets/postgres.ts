@@ -1,10 +1,10 @@
 /** PostgreSQL: the first node is the primary, all others are standbys that stream from it. */
 import { type Op } from '../src/base/operation.ts';
-import { awaitReplication } from '../src/cluster/targets/await-replication.ts';
-import { withConnection } from '../src/cluster/targets/message-client.ts';
-import { closedIfLate } from '../src/cluster/targets/open-socket.ts';
-import { PostgresClient } from '../src/cluster/targets/postgres-client.ts';
-import { isExternal, runNamespace } from '../src/cluster/targets/run-namespace.ts';
+import { awaitReplication } from './shared/await-replication.ts';
+import { withConnection } from './shared/message-client.ts';
+import { closedIfLate } from '../src/harness/target/open-socket.ts';
+import { PostgresClient } from './postgres/client.ts';
+import { isExternal, runNamespace } from './shared/run-namespace.ts';
 import {
   invokeSql,
   LONG_FORK_CAVEAT,
@@ -12,8 +12,8 @@ import {
   SQL_COLUMNS,
   SQL_TABLE,
   type SqlKeys,
-} from '../src/cluster/targets/sql-operations.ts';
-import type { Client, NodeInfo, NodePlace, Program, Target } from '../src/system/system.ts';
+} from './sql/operations.ts';
+import type { Client, NodeInfo, NodePlace, Program, Target } from '../src/harness/target.ts';
 
 /** Debian, PostgreSQL's own RPMs and Homebrew keep each major version in a directory outside the PATH. */
 const FOLDERS = [

@@ -5,9 +5,9 @@ import { expect, onTestFinished, test } from 'vitest';
 import { outcomeOfAnswer, outcomeOfThrown } from '../src/base/answer.ts';
 import { utf8Text } from '../src/base/encodings.ts';
 import type { Op, Outcome } from '../src/base/operation.ts';
-import { nodesAt } from '../src/cluster/open-at.ts';
-import type { NodeInfo } from '../src/system/system.ts';
-import { RequestParser } from '../src/wire/resp-request.ts';
+import { nodesAt } from '../src/harness/cluster/open-at.ts';
+import type { NodeInfo } from '../src/harness/target.ts';
+import { RequestParser } from '../src/kv/resp/resp-request.ts';
 import redis, { withSentinel } from './redis.ts';
 
 const { signal } = new AbortController();

@@ -6,8 +6,8 @@ import { createHash } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Mode } from '../src/base/mode.ts';
 import { Unavailable } from '../src/base/operation.ts';
-import { keyPrefix } from '../src/cluster/targets/key-prefix.ts';
-import { closedIfLate } from '../src/cluster/targets/open-socket.ts';
+import { keyPrefix } from './shared/key-prefix.ts';
+import { closedIfLate } from '../src/harness/target/open-socket.ts';
 import {
   awaitReplica,
   deleteMatching,
@@ -15,10 +15,10 @@ import {
   read,
   request,
   wordsOf,
-} from '../src/cluster/targets/redis-operations.ts';
-import { RespClient } from '../src/cluster/targets/resp-client.ts';
-import type { Address } from '../src/cluster/testbed/network.ts';
-import type { Client, NodeInfo, NodePlace, Program, Target } from '../src/system/system.ts';
+} from './redis/operations.ts';
+import { RespClient } from '../src/harness/target/resp-client.ts';
+import type { Address } from '../src/harness/cluster/testbed/network.ts';
+import type { Client, NodeInfo, NodePlace, Program, Target } from '../src/harness/target.ts';
 
 const promises = ['linearizable'];
 const caveat =

@@ -3,11 +3,11 @@ import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import type { Mode } from '../src/base/mode.ts';
 import { Definite, type Op, type Value } from '../src/base/operation.ts';
-import { keyPrefix } from '../src/cluster/targets/key-prefix.ts';
-import { closedIfLate } from '../src/cluster/targets/open-socket.ts';
-import { onAnyNode } from '../src/cluster/targets/run-namespace.ts';
-import { on, ZooKeeper } from '../src/cluster/targets/zookeeper-client.ts';
-import type { NodeInfo, NodePlace, Program, Target } from '../src/system/system.ts';
+import { keyPrefix } from './shared/key-prefix.ts';
+import { closedIfLate } from '../src/harness/target/open-socket.ts';
+import { onAnyNode } from './shared/run-namespace.ts';
+import { on, ZooKeeper } from './zookeeper/client.ts';
+import type { NodeInfo, NodePlace, Program, Target } from '../src/harness/target.ts';
 
 /** ZooKeeper promises sequential consistency, which Elle calls strong session serializability. */
 const SEQUENTIAL = ['session-guarantees', 'strong-session-serializable'];

@@ -3,7 +3,7 @@
  * one width, so that a reply in bytes gives the element's position, and a read shows the order of all
  * appends before it.
  */
-import type { Workload } from '../src/clients/workload.ts';
+import type { Workload } from '../src/harness/clients/workload.ts';
 import { drawWeighted } from './unique-values.ts';
 
 /** Digits: enough for ninety million elements. */

@@ -1,5 +1,5 @@
 /** Counters that go up and down: an addition of a number from -5 to 5, but 0, answers with the sum; a read shows it. */
-import type { Workload } from '../src/clients/workload.ts';
+import type { Workload } from '../src/harness/clients/workload.ts';
 import { drawWeighted } from './unique-values.ts';
 
 /** The largest step, either way. */

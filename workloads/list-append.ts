@@ -4,7 +4,7 @@
  * read of a key.
  */
 import append from './append.ts';
-import type { Workload } from '../src/clients/workload.ts';
+import type { Workload } from '../src/harness/clients/workload.ts';
 import { transactional } from './transactions.ts';
 
 const workload: Workload = transactional({

@@ -3,7 +3,7 @@
  * key is a lock; no two clients may hold it at a time.
  */
 import type { HistoryEvent } from '../src/history/event.ts';
-import type { Workload } from '../src/clients/workload.ts';
+import type { Workload } from '../src/harness/clients/workload.ts';
 
 /** The lock that each process holds. */
 type Held = Record<string, number>;

@@ -2,7 +2,7 @@
  * Keys in groups: each is written once, a few at the same time, while others read the whole group. Do two
  * readers see two writes in opposite orders?
  */
-import type { Workload } from '../src/clients/workload.ts';
+import type { Workload } from '../src/harness/clients/workload.ts';
 
 /** Keys of a group, written side by side. */
 const WIDTH = 8;

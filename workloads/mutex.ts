@@ -9,7 +9,7 @@
  */
 import type { HistoryEvent } from '../src/history/event.ts';
 import type { Value } from '../src/base/operation.ts';
-import type { Workload } from '../src/clients/workload.ts';
+import type { Workload } from '../src/harness/clients/workload.ts';
 
 interface State {
   /** The last token that was handed out. */

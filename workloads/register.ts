@@ -2,7 +2,7 @@
  * Blind writes and reads. Every value is written once, so that a read names its write and zones judge
  * every operation.
  */
-import type { Workload } from '../src/clients/workload.ts';
+import type { Workload } from '../src/harness/clients/workload.ts';
 import { noValues, readOrWrite, type Values } from './unique-values.ts';
 
 const register: Workload<Values> = {

@@ -5,7 +5,7 @@
  * `add` is always +1 on counter keys, which see nothing but `add` and `read` (the chain rule). The
  * share of counter keys is the share of `add` among the operations that write.
  */
-import type { Workload } from '../src/clients/workload.ts';
+import type { Workload } from '../src/harness/clients/workload.ts';
 import { drawWeighted, freshValue, noValues, type Values } from './unique-values.ts';
 
 const rmw: Workload<Values> = {

@@ -4,7 +4,7 @@
  * key.
  */
 import register from './register.ts';
-import type { Workload } from '../src/clients/workload.ts';
+import type { Workload } from '../src/harness/clients/workload.ts';
 import { transactional } from './transactions.ts';
 
 const workload: Workload = transactional({

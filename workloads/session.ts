@@ -2,7 +2,7 @@
  * Sessions: a client often stays with the key that it used last, so that it reads what it wrote, reads
  * again what it read, writes after reading; then it goes on to another key. Values are unique.
  */
-import type { Workload } from '../src/clients/workload.ts';
+import type { Workload } from '../src/harness/clients/workload.ts';
 import { noValues, readOrWrite, type Values } from './unique-values.ts';
 
 interface State extends Values {

@@ -2,7 +2,7 @@
  * Sets that only grow: each key is one, an element is added by appending it, and a read shows all of them.
  * Every element is added once, so that each can be followed through all reads.
  */
-import type { Workload } from '../src/clients/workload.ts';
+import type { Workload } from '../src/harness/clients/workload.ts';
 import append from './append.ts';
 
 const set: typeof append = {

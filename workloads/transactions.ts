@@ -3,7 +3,7 @@
  * each on a key that is in use, become the micro-operations of one.
  */
 import type { Op, Value } from '../src/base/operation.ts';
-import type { Workload } from '../src/clients/workload.ts';
+import type { Workload } from '../src/harness/clients/workload.ts';
 
 interface State<S> {
   readonly single: S;

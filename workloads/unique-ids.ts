@@ -1,5 +1,5 @@
 /** Identifiers: each key is a source of them, and the answer of an addition of one is the next. */
-import type { Workload } from '../src/clients/workload.ts';
+import type { Workload } from '../src/harness/clients/workload.ts';
 
 const uniqueIds: Workload<Record<string, never>> = {
   name: 'unique-ids',

@@ -4,7 +4,7 @@
  */
 import type { Op } from '../src/base/operation.ts';
 import type { Random } from '../src/base/random.ts';
-import type { WorkloadOptions } from '../src/clients/workload.ts';
+import type { WorkloadOptions } from '../src/harness/clients/workload.ts';
 
 /** Between two values of plans that do not ask for short ones: such runs are repeated as they were. */
 const STEP = 2 ** 24;

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { Op, Value } from '../src/base/operation.ts';
 import { random } from '../src/base/random.ts';
-import { commandOf, decodeValue } from '../src/base/translate.ts';
-import type { Workload } from '../src/clients/workload.ts';
+import { commandOf, decodeValue } from '../src/kv/codec/translate.ts';
+import type { Workload } from '../src/harness/clients/workload.ts';
 import append from './append.ts';
 import listAppend from './list-append.ts';
 import register from './register.ts';

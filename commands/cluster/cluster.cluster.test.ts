@@ -1,10 +1,15 @@
 /** The commands end to end: each one a process of its own, as people run them. */
 import { utf8Text } from '../../src/base/encodings.ts';
 import { afterAll, afterEach, describe, expect, test } from 'vitest';
-import { noNetns, eventually, ownStateFolder, processesOf } from '../../src/cluster/lab.case.ts';
-import { downAll } from '../../src/cluster/operate/down.ts';
-import { RespClient } from '../../src/cluster/targets/resp-client.ts';
-import { type Ended, start as program } from '../../src/tui/start.case.ts';
+import {
+  noNetns,
+  eventually,
+  ownStateFolder,
+  processesOf,
+} from '../../src/harness/cluster/lab.case.ts';
+import { downAll } from '../../src/cli/cluster/down.ts';
+import { RespClient } from '../../src/harness/target/resp-client.ts';
+import { type Ended, start as program } from '../../src/cli/start.case.ts';
 
 const state = ownStateFolder();
 afterEach(async () => {

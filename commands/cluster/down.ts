@@ -1,6 +1,6 @@
 /** `hermes cluster down`: stops a cluster and removes everything of it. */
-import { EXIT, HermesCommand } from '../../src/tui/hermes-command.ts';
-import { Flags } from '../../src/tui/oclif.ts';
+import { EXIT, HermesCommand } from '../../src/cli/hermes-command.ts';
+import { Flags } from '../../src/cli/oclif.ts';
 
 export default class ClusterDownCommand extends HermesCommand {
   static override summary = 'stop a cluster and remove everything of it';
@@ -17,7 +17,7 @@ export default class ClusterDownCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { flags } = await this.parse(ClusterDownCommand);
-    const { downAll, downOne } = await import('../../src/cluster/operate/down.ts');
+    const { downAll, downOne } = await import('../../src/cli/cluster/down.ts');
     const stopped = flags.all ? await downAll() : [await downOne(flags.name)];
     if (stopped.length === 0) this.log('no cluster is running');
     for (const { name, left } of stopped) {

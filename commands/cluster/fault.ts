@@ -1,6 +1,6 @@
 /** `hermes cluster fault`: any fault of `--nemesis`, by hand. */
-import { HermesCommand } from '../../src/tui/hermes-command.ts';
-import { Flags } from '../../src/tui/oclif.ts';
+import { HermesCommand } from '../../src/cli/hermes-command.ts';
+import { Flags } from '../../src/cli/oclif.ts';
 
 export default class ClusterFaultCommand extends HermesCommand {
   static override summary = 'apply any fault of the grammar of --nemesis by hand';
@@ -22,7 +22,7 @@ export default class ClusterFaultCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { argv, flags } = await this.parse(ClusterFaultCommand);
-    const { applyFault } = await import('../../src/cluster/operate/links.ts');
+    const { applyFault } = await import('../../src/cli/cluster/links.ts');
     const { report } = await applyFault(
       flags.name,
       argv.map(String),

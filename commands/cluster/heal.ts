@@ -1,6 +1,6 @@
 /** `hermes cluster heal`: ends faults and says what they did. */
-import { HermesCommand } from '../../src/tui/hermes-command.ts';
-import { Flags } from '../../src/tui/oclif.ts';
+import { HermesCommand } from '../../src/cli/hermes-command.ts';
+import { Flags } from '../../src/cli/oclif.ts';
 
 export default class ClusterHealCommand extends HermesCommand {
   static override summary = 'end faults and say what they did';
@@ -18,7 +18,7 @@ export default class ClusterHealCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { argv, flags } = await this.parse(ClusterHealCommand);
-    const { healFaults } = await import('../../src/cluster/operate/links.ts');
+    const { healFaults } = await import('../../src/cli/cluster/links.ts');
     const { healed, lines } = await healFaults(flags.name, argv.map(String));
     for (const line of lines) this.log(line);
     return { healed };

@@ -1,6 +1,6 @@
 /** `hermes cluster join`: one member more. */
-import { ChangeCommand } from '../../src/tui/cluster/change-command.ts';
-import { Flags } from '../../src/tui/oclif.ts';
+import { ChangeCommand } from '../../src/cli/cluster/change-command.ts';
+import { Flags } from '../../src/cli/oclif.ts';
 
 export default class ClusterJoinCommand extends ChangeCommand {
   static override summary = 'let a node join: a brand-new one, or one that left';
@@ -18,7 +18,7 @@ export default class ClusterJoinCommand extends ChangeCommand {
 
   async run(): Promise<object> {
     const { flags } = await this.parse(ClusterJoinCommand);
-    const { joinNode } = await import('../../src/cluster/operate/members.ts');
+    const { joinNode } = await import('../../src/cli/cluster/members.ts');
     return this.show(`join ${flags.node ?? 'a new node'}`, (watch) =>
       joinNode(flags.name, flags.node, watch),
     );

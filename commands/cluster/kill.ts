@@ -1,5 +1,5 @@
 /** `hermes cluster kill`: kill nodes at once (SIGKILL). */
-import { NodeVerb } from '../../src/tui/cluster/node-verb.ts';
+import { NodeVerb } from '../../src/cli/cluster/node-verb.ts';
 
 export default class ClusterKillCommand extends NodeVerb {
   static override summary = 'kill nodes at once (SIGKILL)';

@@ -1,6 +1,6 @@
 /** `hermes cluster leave`: a member goes in good order. */
-import { ChangeCommand } from '../../src/tui/cluster/change-command.ts';
-import { Args, Flags } from '../../src/tui/oclif.ts';
+import { ChangeCommand } from '../../src/cli/cluster/change-command.ts';
+import { Args, Flags } from '../../src/cli/oclif.ts';
 
 export default class ClusterLeaveCommand extends ChangeCommand {
   static override summary = 'let a node leave in good order';
@@ -20,7 +20,7 @@ export default class ClusterLeaveCommand extends ChangeCommand {
 
   async run(): Promise<object> {
     const { args, flags } = await this.parse(ClusterLeaveCommand);
-    const { leaveNode } = await import('../../src/cluster/operate/members.ts');
+    const { leaveNode } = await import('../../src/cli/cluster/members.ts');
     return this.show(`leave ${args.node}`, (watch) =>
       leaveNode(flags.name, args.node, flags.stop, watch),
     );

@@ -1,6 +1,6 @@
 /** `hermes cluster logs`: what the nodes of a cluster wrote. */
-import { HermesCommand } from '../../src/tui/hermes-command.ts';
-import { Args, Flags } from '../../src/tui/oclif.ts';
+import { HermesCommand } from '../../src/cli/hermes-command.ts';
+import { Args, Flags } from '../../src/cli/oclif.ts';
 
 export default class ClusterLogsCommand extends HermesCommand {
   static override summary = 'print the logs of the nodes';
@@ -19,7 +19,7 @@ export default class ClusterLogsCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { args, flags } = await this.parse(ClusterLogsCommand);
-    const { lastLogs, followLogs } = await import('../../src/cluster/operate/logs.ts');
+    const { lastLogs, followLogs } = await import('../../src/cli/cluster/logs.ts');
     const logs = await lastLogs(flags.name, args.node, flags.lines);
     const prefix = (node: string): string => (args.node === undefined ? `${node}  ` : '');
     for (const { node, lines } of logs)

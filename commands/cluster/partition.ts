@@ -1,6 +1,6 @@
 /** `hermes cluster partition`: groups of nodes that no longer hear each other. */
-import { HermesCommand } from '../../src/tui/hermes-command.ts';
-import { Flags } from '../../src/tui/oclif.ts';
+import { HermesCommand } from '../../src/cli/hermes-command.ts';
+import { Flags } from '../../src/cli/oclif.ts';
 
 export default class ClusterPartitionCommand extends HermesCommand {
   static override summary = 'cut groups of nodes from each other';
@@ -18,7 +18,7 @@ export default class ClusterPartitionCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { argv, flags } = await this.parse(ClusterPartitionCommand);
-    const { partitionNodes } = await import('../../src/cluster/operate/links.ts');
+    const { partitionNodes } = await import('../../src/cli/cluster/links.ts');
     const { report, lines } = await partitionNodes(flags.name, argv.map(String));
     for (const line of lines) this.log(line);
     return report;

@@ -1,5 +1,5 @@
 /** `hermes cluster pause`: stop the processes of nodes (SIGSTOP). */
-import { NodeVerb } from '../../src/tui/cluster/node-verb.ts';
+import { NodeVerb } from '../../src/cli/cluster/node-verb.ts';
 
 export default class ClusterPauseCommand extends NodeVerb {
   static override summary = 'stop the processes of nodes (SIGSTOP)';

@@ -1,6 +1,6 @@
 /** `hermes cluster replace`: a new node for one that is gone for good. */
-import { ChangeCommand } from '../../src/tui/cluster/change-command.ts';
-import { Args, Flags } from '../../src/tui/oclif.ts';
+import { ChangeCommand } from '../../src/cli/cluster/change-command.ts';
+import { Args, Flags } from '../../src/cli/oclif.ts';
 
 export default class ClusterReplaceCommand extends ChangeCommand {
   static override summary = 'put a brand-new node in the place of one that is gone for good';
@@ -19,7 +19,7 @@ export default class ClusterReplaceCommand extends ChangeCommand {
 
   async run(): Promise<object> {
     const { args, flags } = await this.parse(ClusterReplaceCommand);
-    const { replaceNode } = await import('../../src/cluster/operate/members.ts');
+    const { replaceNode } = await import('../../src/cli/cluster/members.ts');
     return this.show(`replace ${args.node}`, (watch) => replaceNode(flags.name, args.node, watch));
   }
 }

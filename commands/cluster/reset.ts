@@ -1,6 +1,6 @@
 /** `hermes cluster reset`: the way back from what no view can mend. */
-import { ChangeCommand } from '../../src/tui/cluster/change-command.ts';
-import { Args, Flags } from '../../src/tui/oclif.ts';
+import { ChangeCommand } from '../../src/cli/cluster/change-command.ts';
+import { Args, Flags } from '../../src/cli/oclif.ts';
 
 export default class ClusterResetCommand extends ChangeCommand {
   static override summary = 'mend a node that lost its disk, or start the cluster anew, empty';
@@ -20,7 +20,7 @@ export default class ClusterResetCommand extends ChangeCommand {
 
   async run(): Promise<object> {
     const { args, flags } = await this.parse(ClusterResetCommand);
-    const hand = await import('../../src/cluster/operate/reset.ts');
+    const hand = await import('../../src/cli/cluster/reset.ts');
     const { node } = args;
     if (node !== undefined)
       return this.show(`reset ${node}`, (watch) => hand.resetNode(flags.name, node, watch));

@@ -1,5 +1,5 @@
 /** `hermes cluster restart`: start nodes again that are down. */
-import { NodeVerb } from '../../src/tui/cluster/node-verb.ts';
+import { NodeVerb } from '../../src/cli/cluster/node-verb.ts';
 
 export default class ClusterRestartCommand extends NodeVerb {
   static override summary = 'start nodes again that are down';

@@ -1,5 +1,5 @@
 /** `hermes cluster resume`: let paused nodes go on (SIGCONT). */
-import { NodeVerb } from '../../src/tui/cluster/node-verb.ts';
+import { NodeVerb } from '../../src/cli/cluster/node-verb.ts';
 
 export default class ClusterResumeCommand extends NodeVerb {
   static override summary = 'let paused nodes go on (SIGCONT)';

@@ -1,6 +1,6 @@
 /** `hermes cluster status`: the nodes of a cluster, as the holder and they themselves say. */
-import { HermesCommand } from '../../src/tui/hermes-command.ts';
-import { Flags } from '../../src/tui/oclif.ts';
+import { HermesCommand } from '../../src/cli/hermes-command.ts';
+import { Flags } from '../../src/cli/oclif.ts';
 
 export default class ClusterStatusCommand extends HermesCommand {
   static override summary = 'show the nodes of running clusters and the faults that are on';
@@ -18,7 +18,7 @@ export default class ClusterStatusCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { flags } = await this.parse(ClusterStatusCommand);
-    const { reports, watchReports } = await import('../../src/cluster/operate/watch.ts');
+    const { reports, watchReports } = await import('../../src/cli/cluster/watch.ts');
     if (this.jsonEnabled()) {
       const found = await reports(flags.name);
       return flags.name === undefined ? { clusters: found } : (found[0] ?? {});

@@ -1,6 +1,6 @@
 /** `hermes cluster up`: starts a cluster and leaves it running. */
-import { ChangeCommand } from '../../src/tui/cluster/change-command.ts';
-import { Flags } from '../../src/tui/oclif.ts';
+import { ChangeCommand } from '../../src/cli/cluster/change-command.ts';
+import { Flags } from '../../src/cli/oclif.ts';
 
 export default class ClusterUpCommand extends ChangeCommand {
   static override summary = 'start a cluster and leave it running';
@@ -72,9 +72,9 @@ export default class ClusterUpCommand extends ChangeCommand {
 
   async run(): Promise<object> {
     const { flags } = await this.parse(ClusterUpCommand);
-    const { upCluster, upText } = await import('../../src/cluster/operate/up.ts');
-    const { chosenTarget } = await import('../../src/run/plan/chosen-target.ts');
-    const { hostNames } = await import('../../src/cluster/hosts/host-names.ts');
+    const { upCluster, upText } = await import('../../src/cli/cluster/up.ts');
+    const { chosenTarget } = await import('../../src/cli/cluster/chosen-target.ts');
+    const { hostNames } = await import('../../src/harness/cluster/hosts/host-names.ts');
     const { name, links, image } = flags;
     const runtime = image === undefined ? flags.runtime : 'docker';
     const place = {

@@ -1,6 +1,6 @@
 /** `hermes maelstrom analyze`: a stored test, judged again. */
-import { HermesCommand } from '../../src/tui/hermes-command.ts';
-import { Args, Flags } from '../../src/tui/oclif.ts';
+import { HermesCommand } from '../../src/cli/hermes-command.ts';
+import { Args, Flags } from '../../src/cli/oclif.ts';
 
 export default class MaelstromAnalyzeCommand extends HermesCommand {
   static override summary = 'judge a recorded test of a node again';

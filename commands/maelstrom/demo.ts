@@ -1,8 +1,8 @@
 /** `hermes maelstrom demo`: a test of every workload, with programs that come with hermes. */
 import type { Outcome } from '../../src/maelstrom/demos.ts';
-import { HermesCommand } from '../../src/tui/hermes-command.ts';
-import { TEST_FLAGS } from '../../src/tui/maelstrom/test-flags.ts';
-import { Flags } from '../../src/tui/oclif.ts';
+import { HermesCommand } from '../../src/cli/hermes-command.ts';
+import { TEST_FLAGS } from '../../src/cli/maelstrom/test-flags.ts';
+import { Flags } from '../../src/cli/oclif.ts';
 
 export default class MaelstromDemoCommand extends HermesCommand {
   static override summary = 'run a test of every workload, with nodes that come with hermes';
@@ -23,7 +23,7 @@ export default class MaelstromDemoCommand extends HermesCommand {
     const { flags } = await this.parse(MaelstromDemoCommand);
     const { InitFailed, closingLine, testOptions } = await import('../../src/maelstrom/command.ts');
     const { DEMOS, exitCodeOf, outcomesText } = await import('../../src/maelstrom/demos.ts');
-    const { testSession } = await import('../../src/tui/maelstrom/test-session.ts');
+    const { testSession } = await import('../../src/cli/maelstrom/test-session.ts');
     const outcomes = new Map<string, Outcome>();
     await testSession(flags, async (session) => {
       const rounds = Array.from({ length: flags['test-count'] }, () => DEMOS);

@@ -1,6 +1,6 @@
 /** `hermes maelstrom doc`: the protocol and the workloads as pages to read. */
-import { HermesCommand } from '../../src/tui/hermes-command.ts';
-import { Flags } from '../../src/tui/oclif.ts';
+import { HermesCommand } from '../../src/cli/hermes-command.ts';
+import { Flags } from '../../src/cli/oclif.ts';
 
 export default class MaelstromDocCommand extends HermesCommand {
   static override summary = 'write down the protocol and the workloads, for whoever writes a node';

@@ -1,6 +1,6 @@
 /** `hermes maelstrom replay`: the recorded messages of a test in their order, to nodes as they are now. */
-import { HermesCommand } from '../../src/tui/hermes-command.ts';
-import { Args, Flags } from '../../src/tui/oclif.ts';
+import { HermesCommand } from '../../src/cli/hermes-command.ts';
+import { Args, Flags } from '../../src/cli/oclif.ts';
 
 export default class MaelstromReplayCommand extends HermesCommand {
   static override summary = 'give nodes the recorded messages of a test again, in their order';
@@ -19,7 +19,7 @@ export default class MaelstromReplayCommand extends HermesCommand {
   async run(): Promise<object> {
     const { args, flags } = await this.parse(MaelstromReplayCommand);
     const maelstrom = await import('../../src/maelstrom/command.ts');
-    const { listenToSignals } = await import('../../src/tui/fuzz/signals.ts');
+    const { listenToSignals } = await import('../../src/cli/fuzz/signals.ts');
     const folder = maelstrom.findTest(args.test ?? '-1', flags.store);
     using signals = listenToSignals(() => this.note('Finishing.'));
     const line = maelstrom.liveLine(process.stderr);

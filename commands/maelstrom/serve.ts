@@ -1,7 +1,7 @@
 /** `hermes maelstrom serve`: recorded tests in a browser. */
 import { once } from 'node:events';
-import { HermesCommand } from '../../src/tui/hermes-command.ts';
-import { Flags } from '../../src/tui/oclif.ts';
+import { HermesCommand } from '../../src/cli/hermes-command.ts';
+import { Flags } from '../../src/cli/oclif.ts';
 
 export default class MaelstromServeCommand extends HermesCommand {
   static override summary = 'show recorded tests in a browser';
@@ -19,8 +19,8 @@ export default class MaelstromServeCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { flags } = await this.parse(MaelstromServeCommand);
-    const { listen } = await import('../../src/serve/listen.ts');
-    const { pageText } = await import('../../src/run/page-text.ts');
+    const { listen } = await import('../../src/web/server/listen.ts');
+    const { pageText } = await import('../../src/web/page-text.ts');
     const onError = (error: Error): void => this.note(error.stack ?? error.message);
     const served = { store: flags.store, checkerPage: pageText, onError };
     const { url, server } = await listen(served, flags.port, flags.host);

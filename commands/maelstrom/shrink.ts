@@ -1,6 +1,6 @@
 /** `hermes maelstrom shrink`: the fewest requests and faults with which nodes still answer wrongly. */
-import { HermesCommand } from '../../src/tui/hermes-command.ts';
-import { Args, Flags } from '../../src/tui/oclif.ts';
+import { HermesCommand } from '../../src/cli/hermes-command.ts';
+import { Args, Flags } from '../../src/cli/oclif.ts';
 
 export default class MaelstromShrinkCommand extends HermesCommand {
   static override summary = 'find the fewest requests and faults with which a test still fails';
@@ -29,7 +29,7 @@ export default class MaelstromShrinkCommand extends HermesCommand {
   async run(): Promise<object> {
     const { args, flags } = await this.parse(MaelstromShrinkCommand);
     const maelstrom = await import('../../src/maelstrom/command.ts');
-    const { listenToSignals } = await import('../../src/tui/fuzz/signals.ts');
+    const { listenToSignals } = await import('../../src/cli/fuzz/signals.ts');
     const stored = maelstrom.readTest(maelstrom.findTest(args.test ?? '-1', flags.store));
     const { problems } = await maelstrom.analyze(stored);
     using signals = listenToSignals(() => this.note('Finishing: the smallest so far is kept.'));

@@ -1,8 +1,8 @@
 /** `hermes maelstrom test`: a node program under Maelstrom's workloads, judged as Maelstrom does. */
 import type { TestResult } from '../../src/maelstrom/run-test.ts';
-import { HermesCommand } from '../../src/tui/hermes-command.ts';
-import { TEST_FLAGS } from '../../src/tui/maelstrom/test-flags.ts';
-import { Flags } from '../../src/tui/oclif.ts';
+import { HermesCommand } from '../../src/cli/hermes-command.ts';
+import { TEST_FLAGS } from '../../src/cli/maelstrom/test-flags.ts';
+import { Flags } from '../../src/cli/oclif.ts';
 
 const WORKLOADS = [
   'broadcast',
@@ -44,7 +44,7 @@ export default class MaelstromTestCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const maelstrom = await import('../../src/maelstrom/command.ts');
-    const { testSession } = await import('../../src/tui/maelstrom/test-session.ts');
+    const { testSession } = await import('../../src/cli/maelstrom/test-session.ts');
     const { challenge, flags, args } = await this.#typed();
     const { options, notes } = maelstrom.testOptions(flags, args);
     for (const note of notes) this.note(note);
@@ -75,7 +75,7 @@ export default class MaelstromTestCommand extends HermesCommand {
   /** What was typed wins over what the challenge says. */
   async #typed() {
     const { challengeNamed, flagsBeside } = await import('../../src/maelstrom/command.ts');
-    const { lastOfEach } = await import('../../src/tui/maelstrom/last-flags.ts');
+    const { lastOfEach } = await import('../../src/cli/maelstrom/last-flags.ts');
     this.argv = lastOfEach(this.argv, MaelstromTestCommand.flags);
     const first = await this.parse(MaelstromTestCommand);
     const name = first.flags.challenge;

@@ -1,6 +1,6 @@
 /** `hermes runs add`: runs that somebody handed over. */
-import { HermesCommand } from '../../src/tui/hermes-command.ts';
-import { Args, Flags } from '../../src/tui/oclif.ts';
+import { HermesCommand } from '../../src/cli/hermes-command.ts';
+import { Args, Flags } from '../../src/cli/oclif.ts';
 
 export default class RunsAddCommand extends HermesCommand {
   static override summary = 'take a run that somebody handed over into the store';
@@ -19,7 +19,7 @@ export default class RunsAddCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { args, flags } = await this.parse(RunsAddCommand);
-    const { unpackRuns } = await import('../../src/serve/archive.ts');
+    const { unpackRuns } = await import('../../src/web/server/archive.ts');
     const added: string[] = [];
     for (const file of args.file) added.push(...(await unpackRuns(file, flags.store)));
     for (const dir of added) this.log(dir);

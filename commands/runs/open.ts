@@ -1,6 +1,6 @@
 /** `hermes runs open`: the page of a run, in the browser. */
-import { HermesCommand } from '../../src/tui/hermes-command.ts';
-import { Args, Flags } from '../../src/tui/oclif.ts';
+import { HermesCommand } from '../../src/cli/hermes-command.ts';
+import { Args, Flags } from '../../src/cli/oclif.ts';
 
 export default class RunsOpenCommand extends HermesCommand {
   static override summary = 'open the page of a run in the browser';

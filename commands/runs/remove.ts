@@ -1,6 +1,6 @@
 /** `hermes runs remove`: the folders of runs that nobody needs any more. */
-import { HermesCommand } from '../../src/tui/hermes-command.ts';
-import { Args, Flags } from '../../src/tui/oclif.ts';
+import { HermesCommand } from '../../src/cli/hermes-command.ts';
+import { Args, Flags } from '../../src/cli/oclif.ts';
 
 export default class RunsRemoveCommand extends HermesCommand {
   static override summary = 'remove recorded runs';
@@ -28,7 +28,7 @@ export default class RunsRemoveCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { args, flags } = await this.parse(RunsRemoveCommand);
-    const { chooseKept, removeRuns } = await import('../../src/run/replay/kept-runs.ts');
+    const { chooseKept, removeRuns } = await import('../../src/kv/replay/kept-runs.ts');
     const { keptRows, keptSum } = await import('../../src/report/kept-text.ts');
     const { store, keep, verdict, workload } = flags;
     const runs = await chooseKept(store, args.run ?? [], {

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { findProgram } from '../../src/cluster/targets/find-program.ts';
+import { findProgram } from '../../src/harness/target/find-program.ts';
 import redis from '../../targets/redis.ts';
 
 const isInstalled = redis.needs?.every((need) => findProgram(need) !== undefined);

@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { findProgram } from '../../src/cluster/targets/find-program.ts';
+import { findProgram } from '../../src/harness/target/find-program.ts';
 import postgres from '../../targets/postgres.ts';
 
 const [needed] = postgres.needs ?? [];

@@ -1,8 +1,8 @@
 /** Stores of others, each at its best: its own protocol, many requests at a time, no flag that slows it down. */
 import { didYouMean } from '../base/nearest.ts';
 import { UserError } from '../base/user-error.ts';
-import { chosenBuild, withBuild, withProgram } from '../cluster/targets/find-program.ts';
-import type { Target } from '../system/system.ts';
+import { chosenBuild, withBuild, withProgram } from '../harness/target/find-program.ts';
+import type { Target } from '../harness/target.ts';
 import type { Speech } from './load/order.ts';
 import { type Durability, noMode, type Subject } from './subject.ts';
 

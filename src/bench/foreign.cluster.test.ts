@@ -1,10 +1,10 @@
 /** Clients of other stores, against the stores themselves: what a generator wrote, another client reads. */
 import { utf8Text } from '../base/encodings.ts';
 import { expect, test } from 'vitest';
-import type { NodeInfo } from '../system/system.ts';
-import { b64, call } from '../cluster/targets/etcd-client.ts';
-import { RespClient } from '../cluster/targets/resp-client.ts';
-import { ZooKeeper } from '../cluster/targets/zookeeper-client.ts';
+import type { NodeInfo } from '../harness/target.ts';
+import { b64, call } from '../../targets/etcd/client.ts';
+import { RespClient } from '../harness/target/resp-client.ts';
+import { ZooKeeper } from '../../targets/zookeeper/client.ts';
 import { foreignSubject } from './foreign-subject.ts';
 import { Generators } from './generators.ts';
 import { USUAL } from './mix.ts';

@@ -1,12 +1,12 @@
 /** A cluster under load: where clients find its nodes, what its processes are, how much CPU they may use. */
 import { nodeName } from '../base/node-name.ts';
 import type { NodeName } from '../base/operation.ts';
-import { inflict, lastingFault, relieve } from '../cluster/operate/faults.ts';
-import { findHolder, type HolderClient } from '../cluster/holder/holder-client.ts';
-import { processRuntime } from '../cluster/runtimes.ts';
-import type { NodeInfo, System, Target } from '../system/system.ts';
+import { inflict, lastingFault, relieve } from '../harness/cluster/supervisor/faults.ts';
+import { findHolder, type HolderClient } from '../harness/cluster/supervisor/holder-client.ts';
+import { processRuntime } from '../harness/cluster/runtimes.ts';
+import type { NodeInfo, System, Target } from '../harness/target.ts';
 import type { CpuGroup } from './cpu-limit.ts';
-import type { Address } from '../cluster/testbed/network.ts';
+import type { Address } from '../harness/cluster/testbed/network.ts';
 import { memoryFolder, withState } from './memory-folder.ts';
 import { groupOf } from './processes.ts';
 import type { Subject } from './subject.ts';

@@ -2,10 +2,10 @@
 import type { Mode } from '../base/mode.ts';
 import { didYouMean } from '../base/nearest.ts';
 import { UserError } from '../base/user-error.ts';
-import { replicaTarget } from '../cluster/targets/replica.ts';
-import { modeOf } from '../protocols/protocol.ts';
-import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
-import type { Target } from '../system/system.ts';
+import { replicaTarget } from '../kv/target/replica.ts';
+import { modeOf } from '../kv/protocols/protocol.ts';
+import { loadProtocol, PROTOCOL_NAMES } from '../kv/protocols/protocols.ts';
+import type { Target } from '../harness/target.ts';
 import type { Speech } from './load/order.ts';
 
 /** Where a write is when its client hears that it is done. */

@@ -3,7 +3,7 @@
  * For what is wrong it names the operations that the ordinary check has to look at again to explain it. What it does
  * not understand it leaves to the ordinary check.
  */
-import type { PackedHistory } from '../history/packed/packed-history.ts';
+import type { PackedHistory } from '../history/columnar/packed-history.ts';
 import type { CheckRequest } from './check.ts';
 import { checksOf } from './check-names.ts';
 import { judgeDivergence } from './divergence.ts';

@@ -18,9 +18,9 @@ import {
   SECOND,
   STRIDE,
   VALUE,
-} from '../history/packed/operations.ts';
-import type { PackedHistory } from '../history/packed/packed-history.ts';
-import { NIL, NONE, type Values } from '../history/packed/values.ts';
+} from '../history/columnar/operations.ts';
+import type { PackedHistory } from '../history/columnar/packed-history.ts';
+import { NIL, NONE, type Values } from '../history/columnar/values.ts';
 import type { Call, KeyName } from './calls.ts';
 import { CAS, type Columns, READ, WRITE, isUnfit, partOf, registerOp, roomFor } from './columns.ts';
 import { type Reading, understood } from './reading.ts';

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { cases } from '../base/cases.case.ts';
 import { random } from '../base/random.ts';
 import type { History, HistoryEvent } from '../history/event.ts';
-import { packText } from '../history/packed/pack-text.case.ts';
+import { packText } from '../history/columnar/pack-text.case.ts';
 import { checkHistory } from './check.ts';
 import { checkPacked } from './check-packed.ts';
 import { packedColumns } from './packed-columns.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { testFolder } from './folder.case.ts';
-import { readPacked } from './packed/read-packed.ts';
+import { readPacked } from './columnar/read-packed.ts';
 import { readHistory } from './read.ts';
 
 const dir = testFolder();

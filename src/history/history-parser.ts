@@ -6,15 +6,15 @@ import { plural } from '../base/figures.ts';
 import type { Value } from '../base/operation.ts';
 import { printable } from '../base/printable.ts';
 import { UserError } from '../base/user-error.ts';
-import { Customs, type Held } from './customs.ts';
+import { Customs, type Held } from './normalize/customs.ts';
 import type { FinalSample, History, HistoryEvent, HistoryHeader, NemesisEvent } from './event.ts';
 import { told } from './foreign-faults.ts';
 import { jsonRecord, parseRecord } from './formats/json-events.ts';
 import type { RecordSink } from './formats/record-sink.ts';
 import { isObject } from './formats/unfolded.ts';
 import { isOperation } from './formats/words.ts';
-import { withCustomaryCheck } from './customary-checks.ts';
-import { asAsked } from './same-text.ts';
+import { withCustomaryCheck } from './normalize/customary-checks.ts';
+import { asAsked } from './normalize/same-text.ts';
 import type { TimedOut } from './timed-out.ts';
 import { addsVersion, contradicts, outcomeIn } from './written.ts';
 

@@ -1,6 +1,6 @@
 /** The second reading of a history that was packed: its operations as objects, all or some. */
 import type { HistoryEvent } from './event.ts';
-import { changed, readEvents } from './packed/read-packed.ts';
+import { changed, readEvents } from './columnar/read-packed.ts';
 import { type ReadOptions, readHistory } from './read.ts';
 
 /**

@@ -5,7 +5,7 @@ import { Journal } from './network/journal.ts';
 import { Network } from './network/network.ts';
 import { seededServices } from './network/services.ts';
 import { type NodeExit, Nodes, lastWords } from './nodes/nodes.ts';
-import { isOfClient, shown } from './protocol/message.ts';
+import { isOfClient, shown } from '../harness/wire/node-protocol/message.ts';
 import { operationText } from './store/history-text.ts';
 import { TestLog } from './store/test-log.ts';
 import type { TestOptions } from './test-options.ts';

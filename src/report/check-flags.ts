@@ -8,12 +8,12 @@ import { MODEL_NAMES as CONSISTENCY_MODELS, refusal } from '../checkers/elle/mod
 import { MODEL_NAMES, isModelName } from '../checkers/models/models.ts';
 import type { KeyAssumption } from '../checkers/elle/version-order.ts';
 import type { Algorithm } from '../checkers/linearizability/judge-key.ts';
-import { patternsOf } from '../run/check/log-patterns.ts';
-import { isPath } from '../run/plan/user-modules.ts';
+import { patternsOf } from '../checkers/analyze/log-patterns.ts';
+import { isPath } from '../harness/plan/user-modules.ts';
 import { isValue } from '../history/history-parser.ts';
 import type { Initials } from '../history/initial-writes.ts';
-import { TXN_KINDS } from '../history/packed/txns.ts';
-import type { CheckJob } from '../run/check/checked.ts';
+import { TXN_KINDS } from '../history/columnar/txns.ts';
+import type { CheckJob } from '../checkers/analyze/checked.ts';
 import { COLUMNS } from './text.ts';
 
 type Request = CheckJob['request'];

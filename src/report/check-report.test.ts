@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
 import type { UserError } from '../base/user-error.ts';
 import { testFolder } from '../history/folder.case.ts';
-import { FileChecker } from '../run/check/check-in-worker.ts';
+import { FileChecker } from '../checkers/analyze/check-in-worker.ts';
 import {
   algorithmNamed,
   checkerFiles,
@@ -15,7 +15,11 @@ import {
 } from './check-flags.ts';
 import { memoryMb } from './memory-flag.ts';
 import { type CheckDocuments, documents, reportText, tally } from './check-report.ts';
-import { type CheckOptions, checkArgument, checkArguments } from '../run/check/check-argument.ts';
+import {
+  type CheckOptions,
+  checkArgument,
+  checkArguments,
+} from '../checkers/analyze/check-argument.ts';
 
 const line = (process: number, type: string, f: string, value: unknown, key = 1) =>
   JSON.stringify({ process, type, f, key, value });

@@ -1,8 +1,13 @@
 /** The output of `hermes check` for each history: a document for programs, text for people. */
 import { count, plural } from '../base/figures.ts';
 import { type Verdict, worst } from '../checkers/verdict.ts';
-import { type FileReport, isRead, shownPath, type Unread } from '../run/check/check-argument.ts';
-import type { CheckDocument } from '../run/check/check-document.ts';
+import {
+  type FileReport,
+  isRead,
+  shownPath,
+  type Unread,
+} from '../checkers/analyze/check-argument.ts';
+import type { CheckDocument } from '../checkers/analyze/check-document.ts';
 import type { Line } from './text.ts';
 import { verdictText } from './verdict-text.ts';
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { beforeAll, expect, test } from 'vitest';
 import { testFolder } from '../history/folder.case.ts';
-import { checkJob } from '../run/check/check-job.ts';
+import { checkJob } from '../checkers/analyze/check-job.ts';
 import { convertHistory } from './convert-history.ts';
 
 const dir = testFolder();

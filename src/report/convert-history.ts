@@ -4,14 +4,14 @@ import { checksOf } from '../checkers/check-names.ts';
 import { inferModel } from '../checkers/models/infer.ts';
 import { shellWord } from '../base/shell-word.ts';
 import { UserError } from '../base/user-error.ts';
-import { type Meant, asMeant } from '../history/as-meant.ts';
+import { type Meant, asMeant } from '../history/normalize/as-meant.ts';
 import type { History, HistoryEvent } from '../history/event.ts';
 import { columnMap } from '../history/formats/fields.ts';
 import { type WrittenFormat, writtenHistory } from '../history/formats/write-history.ts';
 import { readHistory } from '../history/read.ts';
 import { locate } from '../history/store.ts';
 import { writeWhole } from '../history/write-whole.ts';
-import { inPlainWords } from '../run/check/check-events.ts';
+import { inPlainWords } from '../checkers/analyze/check-events.ts';
 
 export interface Converted {
   readonly file: string;

@@ -2,8 +2,8 @@
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileError } from '../base/file-error.ts';
-import type { FileReport } from '../run/check/check-argument.ts';
-import { cycleFile } from './figure/cycle-figure.ts';
+import type { FileReport } from '../checkers/analyze/check-argument.ts';
+import { cycleFile } from './charts/cycle-figure.ts';
 import { besideHistory } from './html/read-report.ts';
 import { writeWhole } from '../history/write-whole.ts';
 

@@ -2,7 +2,7 @@
  * An anomaly of transactions in text: a line for each process with its transactions from invocation to completion, in
  * the order of events, and below it the cycle as a chain.
  */
-import { type Box, type ShownCycle, shownCycle } from './figure/shown-cycle.ts';
+import { type Box, type ShownCycle, shownCycle } from './charts/shown-cycle.ts';
 import type { Anomaly } from '../checkers/verdict.ts';
 import { cut } from '../base/cut.ts';
 import { COLUMNS } from './text.ts';

@@ -1,8 +1,8 @@
 /** The result of an exploration in text: the verdict, figures, and how a wrong state is reached. */
 import { count, duration, plural } from '../base/figures.ts';
-import { drawText } from '../diagram/draw-text.ts';
-import type { Counterexample, Explored } from '../explore/explore.ts';
-import type { Search } from '../explore/search.ts';
+import { drawText } from '../base/diagram/draw-text.ts';
+import type { Counterexample, Explored } from '../kv/explore/explore.ts';
+import type { Search } from '../kv/explore/search.ts';
 import { type Line, labelled, painter, wantsColor } from './text.ts';
 
 export interface AskedToExplore {

@@ -2,7 +2,7 @@
 import type { History, NemesisEvent } from '../history/event.ts';
 import { asFaults } from '../history/foreign-faults.ts';
 import type { NodeName } from '../base/operation.ts';
-import { faultText } from '../faults/fault-text.ts';
+import { faultText } from '../harness/nemesis/fault-text.ts';
 
 interface Span {
   readonly kind: string;

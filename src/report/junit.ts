@@ -1,5 +1,5 @@
 /** Runs as JUnit XML, for CI systems that show test results. */
-import type { RunOutcome } from '../run/results.ts';
+import type { RunOutcome } from '../harness/runner/results.ts';
 import { xmlText } from '../base/xml-text.ts';
 
 /** A test case for each run: an invalid one is a failure, an unknown one an error. */

@@ -1,7 +1,7 @@
 /** The table of `hermes runs`. */
 import { cut } from '../base/cut.ts';
 import { plural } from '../base/figures.ts';
-import type { KeptRun } from '../run/replay/kept-runs.ts';
+import type { KeptRun } from '../kv/replay/kept-runs.ts';
 import { aligned } from './text.ts';
 import { signOf } from './verdict-sign.ts';
 

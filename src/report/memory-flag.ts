@@ -1,6 +1,6 @@
 /** Reads `--memory`, in megabytes. */
 import { UserError } from '../base/user-error.ts';
-import { MEMORY_MB } from '../run/check/check-in-worker.ts';
+import { MEMORY_MB } from '../checkers/analyze/check-in-worker.ts';
 
 /** Takes `8g`, `512m`, or a number of megabytes; by default a quarter of the machine's memory. Throws a `UserError`. */
 export function memoryMb(text: string | undefined): number {

@@ -4,10 +4,10 @@
  */
 import { basename, relative } from 'node:path';
 import { count, duration, plural } from '../base/figures.ts';
-import type { Results } from '../run/results.ts';
-import type { FuzzResult } from '../run/fuzz-run.ts';
-import type { KindService } from '../run/drive/service.ts';
-import { outcomeTexts } from '../run/drive/tally.ts';
+import type { Results } from '../harness/runner/results.ts';
+import type { FuzzResult } from '../harness/runner/fuzz-run.ts';
+import type { KindService } from '../harness/runner/service.ts';
+import { outcomeTexts } from '../harness/runner/tally.ts';
 import { judgedLateText, seenText } from './seen-text.ts';
 import { aligned, type Line, wantsColor, withText } from './text.ts';
 import { verdictLine, verdictText } from './verdict-text.ts';

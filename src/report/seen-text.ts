@@ -1,6 +1,6 @@
 /** The results of the check that runs during the recording, in text. */
 import { duration } from '../base/figures.ts';
-import type { Results } from '../run/results.ts';
+import type { Results } from '../harness/runner/results.ts';
 
 /** When the first violation was seen, and at which operation; undefined: there was none. */
 export function seenText({ seen }: Partial<Pick<Results, 'seen'>>): string | undefined {

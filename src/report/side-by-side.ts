@@ -1,6 +1,6 @@
 /** Two builds under the same plan, side by side. */
 import { count, duration } from '../base/figures.ts';
-import type { Results } from '../run/results.ts';
+import type { Results } from '../harness/runner/results.ts';
 import { aligned } from './text.ts';
 import { signOf } from './verdict-sign.ts';
 

@@ -2,10 +2,10 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
 import { Histogram } from '../../base/histogram.ts';
-import { RequestParser } from '../../wire/resp-request.ts';
+import { RequestParser } from '../../kv/resp/resp-request.ts';
 import { USUAL } from '../mix.ts';
 import { Clients } from './clients.ts';
-import type { Address } from '../../cluster/testbed/network.ts';
+import type { Address } from '../../harness/cluster/testbed/network.ts';
 import { type LoadOrder, type LoadReport, STEP_MS } from './order.ts';
 import { drawRequests } from './requests.ts';
 

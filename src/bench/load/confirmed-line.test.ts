@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { expect, test } from 'vitest';
-import { RequestParser } from '../../wire/resp-request.ts';
+import { RequestParser } from '../../kv/resp/resp-request.ts';
 import { ConfirmedLine } from './confirmed-line.ts';
 import { READ, WRITE } from './requests.ts';
 import { Values } from './values.ts';

@@ -3,7 +3,7 @@
  * answers are read where they lie. No object is made for a request.
  */
 import { connect, type Socket } from 'node:net';
-import type { Address } from '../../cluster/testbed/network.ts';
+import type { Address } from '../../harness/cluster/testbed/network.ts';
 import type { Requests } from './requests.ts';
 import type { Values } from './values.ts';
 

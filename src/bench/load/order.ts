@@ -1,6 +1,6 @@
 /** What a generator of load is told, and what it tells. */
 import type { Histogram } from '../../base/histogram.ts';
-import type { Address } from '../../cluster/testbed/network.ts';
+import type { Address } from '../../harness/cluster/testbed/network.ts';
 import type { Mix } from '../mix.ts';
 
 /** How a store is spoken to. */

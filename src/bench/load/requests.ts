@@ -3,7 +3,7 @@
  * recorded sequence of requests is such a ring too.
  */
 import { random } from '../../base/random.ts';
-import { zipf } from '../../clients/zipf.ts';
+import { zipf } from '../../harness/clients/zipf.ts';
 import type { Mix } from '../mix.ts';
 
 export const READ = 0;

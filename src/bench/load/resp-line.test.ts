@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
-import { RequestParser } from '../../wire/resp-request.ts';
+import { RequestParser } from '../../kv/resp/resp-request.ts';
 import type { Line, Listener } from './line.ts';
 import { READ, RMW, WRITE } from './requests.ts';
 import { RespLine } from './resp-line.ts';

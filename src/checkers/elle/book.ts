@@ -5,7 +5,7 @@
 import { firstWhere } from '../../base/first-where.ts';
 import type { Value } from '../../base/operation.ts';
 import { within } from '../../base/within.ts';
-import { FAIL, OK, READ, type Txns, UNKNOWN, listOf } from '../../history/packed/txns.ts';
+import { FAIL, OK, READ, type Txns, UNKNOWN, listOf } from '../../history/columnar/txns.ts';
 
 export type Name = number | string;
 

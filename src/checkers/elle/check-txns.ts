@@ -1,6 +1,6 @@
 /** Checks a history of transactions that was read straight into columns, without an object per event. */
 import type { HistoryHeader } from '../../history/event.ts';
-import type { Txns } from '../../history/packed/txns.ts';
+import type { Txns } from '../../history/columnar/txns.ts';
 import { USUAL_CHECKS, checksOf } from '../check-names.ts';
 import type { CheckRequest } from '../check.ts';
 import type { Verdict } from '../verdict.ts';

@@ -8,7 +8,7 @@
  */
 import type { Edges } from './edges.ts';
 import { minusOnes } from '../../base/int-list.ts';
-import type { Txns } from '../../history/packed/txns.ts';
+import type { Txns } from '../../history/columnar/txns.ts';
 
 /** Edges sorted by their source. */
 export interface Rows {

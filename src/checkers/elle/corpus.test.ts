@@ -8,7 +8,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { OK, READ, TXN_KINDS, type TxnKind, type Txns } from '../../history/packed/txns.ts';
+import { OK, READ, TXN_KINDS, type TxnKind, type Txns } from '../../history/columnar/txns.ts';
 import { readHistory } from '../../history/read.ts';
 import { ASSUMPTION_DEVIATIONS, ELLE_DEVIATIONS } from './corpus-deviations.case.ts';
 import { anomaliesAgainst, judge } from './judge.ts';

@@ -8,7 +8,7 @@
  */
 import { IntList } from '../../base/int-list.ts';
 import { within } from '../../base/within.ts';
-import type { Txns } from '../../history/packed/txns.ts';
+import type { Txns } from '../../history/columnar/txns.ts';
 import { type Components, type Rows, components, rowsOf } from './components.ts';
 import { CyclePaths, type CycleEdge } from './cycle-paths.ts';
 import { Findings } from './findings.ts';

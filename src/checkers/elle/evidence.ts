@@ -6,7 +6,7 @@ import type { Finding } from './findings.ts';
 import type { Inference } from './inference.ts';
 import { partsOf } from './models.ts';
 import { explainStep } from './steps.ts';
-import { NIL, OK, READ, type Txns, longestOf } from '../../history/packed/txns.ts';
+import { NIL, OK, READ, type Txns, longestOf } from '../../history/columnar/txns.ts';
 import { listText, plain, readText, shownTxns, valueText } from './txn-text.ts';
 import { type KeyAssumption, type VersionStep, shownBefore } from './version-order.ts';
 

@@ -4,7 +4,7 @@
  */
 import type { Value } from '../../base/operation.ts';
 import { within } from '../../base/within.ts';
-import { FAIL, NIL, READ, type Txns, WRITE } from '../../history/packed/txns.ts';
+import { FAIL, NIL, READ, type Txns, WRITE } from '../../history/columnar/txns.ts';
 import { isEmptyList } from '../models/append-list.ts';
 import { text } from './book.ts';
 

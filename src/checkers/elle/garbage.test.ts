@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { Value } from '../../base/operation.ts';
 import { type Random, random } from '../../base/random.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import { TXN_KINDS, type TxnKind } from '../../history/packed/txns.ts';
+import { TXN_KINDS, type TxnKind } from '../../history/columnar/txns.ts';
 import { checkHistory } from '../check.ts';
 import { Book } from './book.ts';
 import { runStore } from './store.case.ts';

@@ -13,7 +13,7 @@ import {
   WRITE,
   listOf,
   longestOf,
-} from '../../history/packed/txns.ts';
+} from '../../history/columnar/txns.ts';
 import { RW, WR, WW, fan } from './edges.ts';
 import { type Inference, KeyPairs, beginInference, find, readBefore } from './inference.ts';
 import { type ListOrder, orderLists } from './list-order.ts';

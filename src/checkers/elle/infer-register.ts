@@ -4,7 +4,7 @@
  * the key. Assumptions about keys show more (`version-order.ts`).
  */
 import { minusOnes } from '../../base/int-list.ts';
-import { FAIL, NIL, OK, type Txns, UNKNOWN, WRITE } from '../../history/packed/txns.ts';
+import { FAIL, NIL, OK, type Txns, UNKNOWN, WRITE } from '../../history/columnar/txns.ts';
 import { RW, WR, fan } from './edges.ts';
 import { type Inference, KeyPairs, beginInference, find, readBefore } from './inference.ts';
 import { addVersionOrder } from './version-edges.ts';

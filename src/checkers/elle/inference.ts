@@ -3,7 +3,7 @@
  * file holds what lists and registers have in common.
  */
 import { IntList, minusOnes } from '../../base/int-list.ts';
-import { OK, READ, type Txns, UNKNOWN, WRITE } from '../../history/packed/txns.ts';
+import { OK, READ, type Txns, UNKNOWN, WRITE } from '../../history/columnar/txns.ts';
 import { Edges } from './edges.ts';
 import { type Finding, Findings } from './findings.ts';
 import type { VersionOrder } from './version-order.ts';

@@ -5,7 +5,7 @@
 import { capital, plural } from '../../base/figures.ts';
 import type { Value } from '../../base/operation.ts';
 import type { History } from '../../history/event.ts';
-import { NIL, OK, type TxnKind, type Txns, WRITE } from '../../history/packed/txns.ts';
+import { NIL, OK, type TxnKind, type Txns, WRITE } from '../../history/columnar/txns.ts';
 import { notJudged } from '../undecided.ts';
 import type { Judged as JudgedPart, Verdict } from '../verdict.ts';
 import { type Judged, anomaliesAgainst, judge } from './judge.ts';

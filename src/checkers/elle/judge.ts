@@ -11,7 +11,7 @@ import { inferAppend } from './infer-append.ts';
 import { inferRegister } from './infer-register.ts';
 import type { Inference } from './inference.ts';
 import { extensionsOf, forbiddenBy, partsOf, refutes } from './models.ts';
-import type { Txns } from '../../history/packed/txns.ts';
+import type { Txns } from '../../history/columnar/txns.ts';
 import { type SerialOrder, quickOrder } from './serial-order.ts';
 import type { KeyAssumption } from './version-order.ts';
 

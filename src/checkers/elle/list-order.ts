@@ -3,7 +3,7 @@
  * elements give ww edges. Appends that happened and are in no read are *late*: lists only grow, so they come after
  * all that was read.
  */
-import { FAIL, OK, READ, UNKNOWN, WRITE, listOf } from '../../history/packed/txns.ts';
+import { FAIL, OK, READ, UNKNOWN, WRITE, listOf } from '../../history/columnar/txns.ts';
 import { WW } from './edges.ts';
 import { type Inference, KeyPairs, type OfKey, find, lastBefore } from './inference.ts';
 

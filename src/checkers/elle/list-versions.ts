@@ -4,7 +4,7 @@
  * after all that were read; the assumption also orders them among themselves.
  */
 import { firstWhere } from '../../base/first-where.ts';
-import { NIL, OK } from '../../history/packed/txns.ts';
+import { NIL, OK } from '../../history/columnar/txns.ts';
 import { WW } from './edges.ts';
 import { type Inference, takeVersions } from './inference.ts';
 import type { ListOrder } from './list-order.ts';

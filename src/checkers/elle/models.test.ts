@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
-import { TXN_KINDS } from '../../history/packed/txns.ts';
+import { TXN_KINDS } from '../../history/columnar/txns.ts';
 import { anomaliesAgainst, judge } from './judge.ts';
 import { judgeTxns } from './judge-transactions.ts';
 import {

@@ -5,7 +5,7 @@
  * Leaving out transactions, together with the reads of what they wrote, cannot destroy an order. So if the rest has
  * none, the whole history has none.
  */
-import { NIL, OK, READ, type Txns } from '../../history/packed/txns.ts';
+import { NIL, OK, READ, type Txns } from '../../history/columnar/txns.ts';
 import type { Anomaly } from '../verdict.ts';
 import { type Judged, judge } from './judge.ts';
 import { serialOrder } from './serial-order.ts';

@@ -21,7 +21,7 @@ import {
   WRITE,
   listOf,
   longestOf,
-} from '../../history/packed/txns.ts';
+} from '../../history/columnar/txns.ts';
 import type { Writers } from './writers.ts';
 
 /** Where to plant a violation. */

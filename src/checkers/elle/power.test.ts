@@ -1,7 +1,7 @@
 /** Planted violations: all over the history, each of them found, at a bounded price. */
 import { describe, expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
-import { OK, TXN_KINDS, type TxnKind, type Txns } from '../../history/packed/txns.ts';
+import { OK, TXN_KINDS, type TxnKind, type Txns } from '../../history/columnar/txns.ts';
 import { judge } from './judge.ts';
 import { forbiddenBy, refutedModels, refutes } from './models.ts';
 import { hasNone } from './no-serial-order.ts';

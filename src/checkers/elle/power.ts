@@ -4,7 +4,7 @@
  * few keys, so that all trials together take less than the check.
  */
 import { minusOnes } from '../../base/int-list.ts';
-import type { Txns } from '../../history/packed/txns.ts';
+import type { Txns } from '../../history/columnar/txns.ts';
 import { judge } from './judge.ts';
 import { forbiddenBy, refutes } from './models.ts';
 import { NO_SERIAL_ORDER, hasNone } from './no-serial-order.ts';

@@ -5,7 +5,7 @@
  * not stored, so only edges between overlapping transactions are kept.
  */
 import { IntList, minusOnes } from '../../base/int-list.ts';
-import { OK } from '../../history/packed/txns.ts';
+import { OK } from '../../history/columnar/txns.ts';
 import type { Inference } from './inference.ts';
 
 /** A bound after every event. */

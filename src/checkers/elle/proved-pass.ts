@@ -2,7 +2,7 @@
  * The verdict on a history in which no anomaly was found. A serial order that keeps real time proves every model. If
  * registers have no such order, strict serializability is refuted. Planted violations must be found.
  */
-import type { Txns } from '../../history/packed/txns.ts';
+import type { Txns } from '../../history/columnar/txns.ts';
 import type { Judged as JudgedPart, Verdict } from '../verdict.ts';
 import { type Judged, judge } from './judge.ts';
 import { consistencyOf, mainName, refutedModels } from './models.ts';

@@ -4,7 +4,7 @@
  * key and the bounds of their blocks.
  */
 import { minusOnes } from '../../base/int-list.ts';
-import { READ } from '../../history/packed/txns.ts';
+import { READ } from '../../history/columnar/txns.ts';
 import type { Inference } from './inference.ts';
 import type { Precedence } from './precedence.ts';
 

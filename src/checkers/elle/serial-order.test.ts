@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import { random } from '../../base/random.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import { TXN_KINDS, type TxnKind } from '../../history/packed/txns.ts';
+import { TXN_KINDS, type TxnKind } from '../../history/columnar/txns.ts';
 import { judge } from './judge.ts';
 import { judgeTxns } from './judge-transactions.ts';
 import { refutedModels } from './models.ts';

@@ -1,6 +1,6 @@
 /** The large components as a graph of its own, in which edges of real time and of processes are stored too. */
 import { minusOnes } from '../../base/int-list.ts';
-import { OK, type Txns } from '../../history/packed/txns.ts';
+import { OK, type Txns } from '../../history/columnar/txns.ts';
 import { type Rows, rowsOf } from './components.ts';
 import { Edges, HUB, PROCESS, REALTIME } from './edges.ts';
 

@@ -6,7 +6,7 @@ import type { Value } from '../../base/operation.ts';
 import type { CycleEdge } from './cycle-paths.ts';
 import { PROCESS, REALTIME, RW, WR, WW } from './edges.ts';
 import type { Inference } from './inference.ts';
-import { FAIL, NIL, OK, READ, type Txns, WRITE, listOf } from '../../history/packed/txns.ts';
+import { FAIL, NIL, OK, READ, type Txns, WRITE, listOf } from '../../history/columnar/txns.ts';
 import { unwritten } from './txn-text.ts';
 
 export type StepKind = 'ww' | 'wr' | 'rw' | 'process' | 'realtime';

@@ -1,6 +1,6 @@
 /** Reduces a history to some of its micro-operations. A valid history stays valid without some of its keys. */
 import { IntList, minusOnes } from '../../base/int-list.ts';
-import type { Txns } from '../../history/packed/txns.ts';
+import type { Txns } from '../../history/columnar/txns.ts';
 
 /** Indices of micro-operations, from the first up to (not including) the second. */
 export type Stretch = readonly [from: number, to: number];

@@ -6,7 +6,7 @@
 import type { Value } from '../../base/operation.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { CLASSES } from './cycles.ts';
-import type { TxnKind } from '../../history/packed/txns.ts';
+import type { TxnKind } from '../../history/columnar/txns.ts';
 import type { MicroOp } from './txns.ts';
 
 interface Txn {

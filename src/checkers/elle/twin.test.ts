@@ -8,7 +8,7 @@ import { judgeTransactions } from './judge-transactions.ts';
 import { impliedBy, refutedModels } from './models.ts';
 import { LEVELS, type Level, corrupt, runStore } from './store.case.ts';
 import { bruteSerial, twinCycles } from './twin.case.ts';
-import { type TxnKind, type Txns, TXN_KINDS } from '../../history/packed/txns.ts';
+import { type TxnKind, type Txns, TXN_KINDS } from '../../history/columnar/txns.ts';
 import { projected } from './sub-history.ts';
 import { columnsOf } from './txns.ts';
 import { verifyAnomalies } from './verify-anomaly.ts';

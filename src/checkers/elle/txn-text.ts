@@ -1,6 +1,6 @@
 /** Transactions as text for people. */
 import type { Value } from '../../base/operation.ts';
-import { FAIL, OK, READ, type Txns, UNKNOWN, listOf } from '../../history/packed/txns.ts';
+import { FAIL, OK, READ, type Txns, UNKNOWN, listOf } from '../../history/columnar/txns.ts';
 
 /** A transaction of an anomaly, in the terms of the history. */
 export interface ShownTxn {

@@ -1,9 +1,17 @@
 /** Turns the events of a history into columns of transactions, and tells their kind. */
 import type { Value } from '../../base/operation.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import { FAIL, INFO, OK, READ, type TxnKind, type Txns, WRITE } from '../../history/packed/txns.ts';
-import { Micros } from '../../history/packed/micros.ts';
-import { TxnBuilder } from '../../history/packed/txn-builder.ts';
+import {
+  FAIL,
+  INFO,
+  OK,
+  READ,
+  type TxnKind,
+  type Txns,
+  WRITE,
+} from '../../history/columnar/txns.ts';
+import { Micros } from '../../history/columnar/micros.ts';
+import { TxnBuilder } from '../../history/columnar/txn-builder.ts';
 import { contradicts } from '../../history/written.ts';
 import { MalformedHistory, malformed } from '../calls.ts';
 

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { Value } from '../../base/operation.ts';
 import { random } from '../../base/random.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import { TXN_KINDS, type TxnKind, type Txns } from '../../history/packed/txns.ts';
+import { TXN_KINDS, type TxnKind, type Txns } from '../../history/columnar/txns.ts';
 import type { Anomaly } from '../verdict.ts';
 import { anomaliesAgainst, judge } from './judge.ts';
 import { LEVELS, type Level, corrupt, runStore } from './store.case.ts';

@@ -4,7 +4,7 @@
  * must fit the name of the anomaly. For anomalies without a cycle see `verify-finding.ts`.
  */
 import type { Value } from '../../base/operation.ts';
-import type { Txns } from '../../history/packed/txns.ts';
+import type { Txns } from '../../history/columnar/txns.ts';
 import type { Anomaly } from '../verdict.ts';
 import {
   Book,

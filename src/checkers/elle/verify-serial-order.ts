@@ -3,7 +3,7 @@
  * that was invoked only after it had completed; and each must see exactly what those before it left. Does not use the
  * inferred edges.
  */
-import { FAIL, NIL, OK, READ, type Txns, UNKNOWN } from '../../history/packed/txns.ts';
+import { FAIL, NIL, OK, READ, type Txns, UNKNOWN } from '../../history/columnar/txns.ts';
 
 /** What is wrong with the order (numbers of transactions); undefined: it holds. */
 export function verifySerialOrder(txns: Txns, order: Int32Array): string | undefined {

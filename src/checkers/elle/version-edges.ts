@@ -1,6 +1,6 @@
 /** rw-register: the edges that follow from an assumed order of versions. Keys with a cycle of versions get none. */
 import { within } from '../../base/within.ts';
-import { FAIL, NIL, OK, READ } from '../../history/packed/txns.ts';
+import { FAIL, NIL, OK, READ } from '../../history/columnar/txns.ts';
 import { RW, WW } from './edges.ts';
 import { type Inference, takeVersions } from './inference.ts';
 import { type KeyAssumption, orderVersions } from './version-order.ts';

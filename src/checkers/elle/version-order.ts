@@ -10,7 +10,7 @@
 import { firstWhere } from '../../base/first-where.ts';
 import type { Value } from '../../base/operation.ts';
 import { within } from '../../base/within.ts';
-import { FAIL, NIL, OK, type Txns, UNKNOWN, WRITE, listOf } from '../../history/packed/txns.ts';
+import { FAIL, NIL, OK, type Txns, UNKNOWN, WRITE, listOf } from '../../history/columnar/txns.ts';
 
 export const KEY_ASSUMPTIONS = ['wfr-keys', 'sequential-keys', 'linearizable-keys'] as const;
 export type KeyAssumption = (typeof KEY_ASSUMPTIONS)[number];

@@ -2,7 +2,7 @@
  * Finds the write of a value of a key. Each key has a small hash table with open addressing, at most half full. The
  * tables stand one after the other in one array, so that work on one key stays within few cache lines.
  */
-import { FAIL, type Txns, WRITE } from '../../history/packed/txns.ts';
+import { FAIL, type Txns, WRITE } from '../../history/columnar/txns.ts';
 
 export class Writers {
   /** Per key: the first slot of its table; the last entry is the number of all slots. Sizes are powers of two, or 0. */

@@ -1,6 +1,6 @@
 /** Chooses the model for a history if neither the user nor its header names one. */
 import type { HistoryEvent } from '../../history/event.ts';
-import { TXN_KINDS, isTxnKind } from '../../history/packed/txns.ts';
+import { TXN_KINDS, isTxnKind } from '../../history/columnar/txns.ts';
 import { txnKind } from '../elle/txns.ts';
 import { MODEL_NAMES, OPERATIONS, isModelName } from './models.ts';
 

@@ -12,7 +12,7 @@
 import type { Value } from '../../base/operation.ts';
 import { within } from '../../base/within.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
-import type { TxnKind } from '../../history/packed/txns.ts';
+import type { TxnKind } from '../../history/columnar/txns.ts';
 import { judgeTransactions } from '../elle/judge-transactions.ts';
 import type { MicroOp } from '../elle/txns.ts';
 import type { Call, RecordedCall } from '../calls.ts';

@@ -10,7 +10,7 @@
 import { plural } from '../../base/figures.ts';
 import { within } from '../../base/within.ts';
 import type { HistoryEvent, HistoryHeader } from '../../history/event.ts';
-import { isTxnKind } from '../../history/packed/txns.ts';
+import { isTxnKind } from '../../history/columnar/txns.ts';
 import { USUAL_CHECKS, checksOf } from '../check-names.ts';
 import { modelsAsked } from '../elle/models.ts';
 import { isModelName, kindOfModel } from '../models/models.ts';

@@ -2,7 +2,7 @@
  * Events as objects of another program: `{"client":0,"op":"write",…}`. Which field is what `--map` says, or else
  * the names. Events with our names, which are Jepsen's, go through as they are.
  */
-import { isMicros } from '../customs.ts';
+import { isMicros } from '../normalize/customs.ts';
 import {
   type ColumnMap,
   type Columns,

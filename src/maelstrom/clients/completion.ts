@@ -1,6 +1,6 @@
 /** What becomes of an operation, by what its client is told. */
 import type { Invocation, TestEvent } from '../history.ts';
-import { MalformedAnswer, NoAnswer, RpcError } from '../protocol/errors.ts';
+import { MalformedAnswer, NoAnswer, RpcError } from '../../harness/wire/node-protocol/errors.ts';
 import type { Client, MaelstromWorkload } from '../workloads/workload.ts';
 
 export type Completion = Pick<TestEvent, 'type' | 'error' | 'exception'> & { value?: unknown };

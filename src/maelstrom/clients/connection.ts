@@ -1,8 +1,8 @@
 /** A client's line to the network: one request open at a time, answers matched by number, late ones dropped. */
 import type { Post } from '../network/network.ts';
-import { NoAnswer } from '../protocol/errors.ts';
-import { type AnswerForm, checkedAnswer } from '../protocol/form.ts';
-import type { Body } from '../protocol/message.ts';
+import { NoAnswer } from '../../harness/wire/node-protocol/errors.ts';
+import { type AnswerForm, checkedAnswer } from '../../harness/wire/node-protocol/form.ts';
+import type { Body } from '../../harness/wire/node-protocol/message.ts';
 
 export const TIMEOUT_MS = 5_000;
 

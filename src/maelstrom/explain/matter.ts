@@ -2,7 +2,13 @@
 import type { TraceEvent } from '../../base/trace-event.ts';
 import type { TestEvent } from '../history.ts';
 import type { JournalEvent } from '../network/journal.ts';
-import { type Body, type Message, isClient, isOfClient, shown } from '../protocol/message.ts';
+import {
+  type Body,
+  type Message,
+  isClient,
+  isOfClient,
+  shown,
+} from '../../harness/wire/node-protocol/message.ts';
 import type { Problem } from '../workloads/workload.ts';
 
 /** A message with what became of it. */

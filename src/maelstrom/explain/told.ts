@@ -1,5 +1,5 @@
 /** The end of a test in words: why it failed, what it reached, and what might deceive. */
-import { drawText } from '../../diagram/draw-text.ts';
+import { drawText } from '../../base/diagram/draw-text.ts';
 import { wrap } from '../../base/wrap.ts';
 import type { Measured } from '../challenges.ts';
 import type { Valid } from '../judge/results.ts';

@@ -1,7 +1,7 @@
 /** How often consumers were shown the same message: once is what they hope for. */
 import { within } from '../../base/within.ts';
 import type { TestEvent } from '../history.ts';
-import { jsonKey } from '../protocol/json.ts';
+import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
 import { fromJson } from '../store/edn-text.ts';
 import { pollsOf } from '../workloads/log-steps.ts';
 

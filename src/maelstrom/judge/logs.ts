@@ -4,8 +4,8 @@
  */
 import { within } from '../../base/within.ts';
 import type { TestEvent } from '../history.ts';
-import { jsonKey } from '../protocol/json.ts';
-import { shown } from '../protocol/message.ts';
+import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
+import { shown } from '../../harness/wire/node-protocol/message.ts';
 import { keyword } from '../store/edn-text.ts';
 import { type Entries, type LogStep, pollsOf } from '../workloads/log-steps.ts';
 import type { Judgement, Problem } from '../workloads/workload.ts';

@@ -2,7 +2,7 @@
 import { worst } from '../../checkers/verdict.ts';
 import type { TestEvent } from '../history.ts';
 import type { Count, Traffic } from '../network/journal.ts';
-import { shown } from '../protocol/message.ts';
+import { shown } from '../../harness/wire/node-protocol/message.ts';
 import { keyword } from '../store/edn-text.ts';
 import type { Judgement, Problem } from '../workloads/workload.ts';
 

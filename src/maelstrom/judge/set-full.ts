@@ -4,8 +4,8 @@
  * show it began after all that do not; lost if it is known and the other way round. So the final read that began
  * last decides.
  */
-import { jsonKey } from '../protocol/json.ts';
-import { shown } from '../protocol/message.ts';
+import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
+import { shown } from '../../harness/wire/node-protocol/message.ts';
 import type { TestEvent } from '../history.ts';
 import { Seq, fromJson, keyword } from '../store/edn-text.ts';
 import type { Judgement, Problem } from '../workloads/workload.ts';

@@ -1,6 +1,6 @@
 /** What nodes answer may be any JSON; histories hold less: an object becomes its text. */
 import type { Value } from '../../base/operation.ts';
-import { jsonKey, rawNumber } from '../protocol/json.ts';
+import { jsonKey, rawNumber } from '../../harness/wire/node-protocol/json.ts';
 
 export function toValue(x: unknown): Value {
   if (x === null || x === undefined) return null;

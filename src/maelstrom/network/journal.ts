@@ -5,8 +5,8 @@
 import { createReadStream } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { parseJson } from '../protocol/json.ts';
-import { type Message, isOfClient } from '../protocol/message.ts';
+import { parseJson } from '../../harness/wire/node-protocol/json.ts';
+import { type Message, isOfClient } from '../../harness/wire/node-protocol/message.ts';
 import { GrowingFile } from '../store/growing-file.ts';
 
 export interface JournalEvent {

@@ -5,7 +5,7 @@
  */
 import { type Random, random } from '../../base/random.ts';
 import { within } from '../../base/within.ts';
-import { type Message, isOfClient } from '../protocol/message.ts';
+import { type Message, isOfClient } from '../../harness/wire/node-protocol/message.ts';
 import type { Journal } from './journal.ts';
 import type { Grudge } from './partitions.ts';
 

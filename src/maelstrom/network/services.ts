@@ -3,9 +3,12 @@
  * chance is handed in. Keys and values are any JSON, compared deeply.
  */
 import { type Random, random } from '../../base/random.ts';
-import { KEY_DOES_NOT_EXIST, PRECONDITION_FAILED } from '../protocol/errors.ts';
-import { jsonKey } from '../protocol/json.ts';
-import { type Body, type Message, shown } from '../protocol/message.ts';
+import {
+  KEY_DOES_NOT_EXIST,
+  PRECONDITION_FAILED,
+} from '../../harness/wire/node-protocol/errors.ts';
+import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
+import { type Body, type Message, shown } from '../../harness/wire/node-protocol/message.ts';
 
 export interface Service {
   /** The answer, without `in_reply_to`. */

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { cut } from '../../base/cut.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { Post } from '../network/network.ts';
-import { isClient, readMessage } from '../protocol/message.ts';
+import { isClient, readMessage } from '../../harness/wire/node-protocol/message.ts';
 import { Connection } from '../clients/connection.ts';
-import { NodeProcess } from './node-process.ts';
+import { NodeProcess } from '../../harness/wire/node-protocol/node-process.ts';
 
 const INIT_MS = 10_000;
 /** Letters of a node's line that are shown. */

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
 import { testFolder } from '../../history/folder.case.ts';
 import { services } from '../network/services.ts';
-import { wrongWith } from '../protocol/form.ts';
+import { wrongWith } from '../../harness/wire/node-protocol/form.ts';
 import type { Ask, WorkloadOptions } from '../workloads/workload.ts';
 import { WORKLOADS } from '../workloads/workloads.ts';
 import { writePages } from './pages.ts';

@@ -1,5 +1,5 @@
 /** What nodes can ask the services that stand beside them, one request after the other. */
-import type { Body } from '../protocol/message.ts';
+import type { Body } from '../../harness/wire/node-protocol/message.ts';
 
 /** A request and its answer as a node reads and writes them: examples that tests hold against the product. */
 export interface Exchange {

@@ -6,8 +6,8 @@
 import { within } from '../../base/within.ts';
 import type { JournalEvent } from '../network/journal.ts';
 import type { Delivered } from '../network/network.ts';
-import { jsonKey } from '../protocol/json.ts';
-import { type Body, type Message, isClient } from '../protocol/message.ts';
+import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
+import { type Body, type Message, isClient } from '../../harness/wire/node-protocol/message.ts';
 
 /** A recorded message and its counterpart; no `said`: none came. */
 export interface Pair {

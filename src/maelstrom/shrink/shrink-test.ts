@@ -11,7 +11,7 @@ import { UserError } from '../../base/user-error.ts';
 import type { TestEvent } from '../history.ts';
 import { readJournal } from '../network/journal.ts';
 import type { TestPlan } from '../plan.ts';
-import { isOfClient } from '../protocol/message.ts';
+import { isOfClient } from '../../harness/wire/node-protocol/message.ts';
 import { type TestHooks, type TestResult, QUIET_MS, runTest } from '../run-test.ts';
 import type { StoredTest } from '../store/stored-test.ts';
 import type { Problem } from '../workloads/workload.ts';

@@ -2,7 +2,7 @@
  * Extensible data notation as Clojure prints it: names of plain objects become keywords, `Map` keeps its keys,
  * `Seq` is printed in round brackets.
  */
-import { rawNumber } from '../protocol/json.ts';
+import { rawNumber } from '../../harness/wire/node-protocol/json.ts';
 
 /** A word with a colon: `:unknown`. */
 export class Keyword {

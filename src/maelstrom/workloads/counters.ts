@@ -1,7 +1,7 @@
 /** Counters whose nodes agree in the end: `g-counter` only grows, `pn-counter` shrinks too. */
 import type { TestEvent } from '../history.ts';
-import { whole } from '../protocol/form.ts';
-import { shown } from '../protocol/message.ts';
+import { whole } from '../../harness/wire/node-protocol/form.ts';
+import { shown } from '../../harness/wire/node-protocol/message.ts';
 import { Seq } from '../store/edn-text.ts';
 import { finalRead } from './sets.ts';
 import { type Judgement, type MaelstromWorkload, adder, mix } from './workload.ts';

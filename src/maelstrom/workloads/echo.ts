@@ -1,8 +1,8 @@
 /** The first exercise: a node answers with what it was sent. */
 import type { TestEvent } from '../history.ts';
-import { anything } from '../protocol/form.ts';
-import { jsonKey } from '../protocol/json.ts';
-import { shown } from '../protocol/message.ts';
+import { anything } from '../../harness/wire/node-protocol/form.ts';
+import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
+import { shown } from '../../harness/wire/node-protocol/message.ts';
 import type { MaelstromWorkload } from './workload.ts';
 
 const ANSWER = { type: 'echo_ok', fields: { echo: anything } };

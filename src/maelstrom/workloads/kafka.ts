@@ -6,7 +6,7 @@ import type { Random } from '../../base/random.ts';
 import { within } from '../../base/within.ts';
 import type { Invocation, TestEvent } from '../history.ts';
 import { judgeLogs } from '../judge/logs.ts';
-import { anything, listOf, mapOf, tuple, whole } from '../protocol/form.ts';
+import { anything, listOf, mapOf, tuple, whole } from '../../harness/wire/node-protocol/form.ts';
 import { type Entries, type LogStep, highestOf } from './log-steps.ts';
 import {
   type Ask,

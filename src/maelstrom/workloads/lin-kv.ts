@@ -3,7 +3,7 @@ import { within } from '../../base/within.ts';
 import { checkHistory } from '../../checkers/check.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { TestEvent } from '../history.ts';
-import { anything } from '../protocol/form.ts';
+import { anything } from '../../harness/wire/node-protocol/form.ts';
 import { toValue } from '../judge/values.ts';
 import type { Judgement, MaelstromWorkload, Requests, WorkloadOptions } from './workload.ts';
 

@@ -1,6 +1,6 @@
 /** Elements that all nodes have in the end: `broadcast` and `g-set`. */
 import { judgeSet } from '../judge/set-full.ts';
-import { anything, listOf } from '../protocol/form.ts';
+import { anything, listOf } from '../../harness/wire/node-protocol/form.ts';
 import type { Invocation } from '../history.ts';
 import { type MaelstromWorkload, type Requests, adder, mix } from './workload.ts';
 

@@ -5,10 +5,10 @@ import type { Value } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import type { TestEvent } from '../history.ts';
 import { toValue } from '../judge/values.ts';
-import { type Form, anything, listOf } from '../protocol/form.ts';
-import { jsonKey } from '../protocol/json.ts';
-import { shown } from '../protocol/message.ts';
-import { MalformedAnswer } from '../protocol/errors.ts';
+import { type Form, anything, listOf } from '../../harness/wire/node-protocol/form.ts';
+import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
+import { shown } from '../../harness/wire/node-protocol/message.ts';
+import { MalformedAnswer } from '../../harness/wire/node-protocol/errors.ts';
 import { fromJson, keyword } from '../store/edn-text.ts';
 import {
   type Judgement,

@@ -1,9 +1,9 @@
 /** Nodes make ids, of any form, that nobody else ever makes. */
 import { within } from '../../base/within.ts';
 import type { TestEvent } from '../history.ts';
-import { anything } from '../protocol/form.ts';
-import { jsonKey } from '../protocol/json.ts';
-import { shown } from '../protocol/message.ts';
+import { anything } from '../../harness/wire/node-protocol/form.ts';
+import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
+import { shown } from '../../harness/wire/node-protocol/message.ts';
 import { fromJson } from '../store/edn-text.ts';
 import type { MaelstromWorkload } from './workload.ts';
 

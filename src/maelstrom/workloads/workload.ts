@@ -6,8 +6,8 @@ import type { Random } from '../../base/random.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Invocation, TestEvent } from '../history.ts';
-import type { AnswerForm, Form } from '../protocol/form.ts';
-import type { Body } from '../protocol/message.ts';
+import type { AnswerForm, Form } from '../../harness/wire/node-protocol/form.ts';
+import type { Body } from '../../harness/wire/node-protocol/message.ts';
 
 export interface WorkloadOptions {
   readonly nodes: readonly string[];

@@ -4,7 +4,7 @@ import { chosenText } from '../../bench/mix.ts';
 import { PAPER_RIVALS, paperRatio } from '../../bench/paper.ts';
 import { loadKey, ratioOf } from '../../bench/ratio.ts';
 import type { Row, Spread } from '../../bench/row.ts';
-import { type Chart, type Point, type Series, colorOf } from '../figure/line-chart.ts';
+import { type Chart, type Point, type Series, colorOf } from '../charts/line-chart.ts';
 
 /** What varies along the x axis of a chart. */
 interface Axis {

@@ -3,7 +3,7 @@ import { availableParallelism } from 'node:os';
 import { count, duration } from '../../base/figures.ts';
 import type { BenchDocument } from '../../bench/document.ts';
 import type { Row } from '../../bench/row.ts';
-import { CHART_STYLE, type Chart, chart } from '../figure/line-chart.ts';
+import { CHART_STYLE, type Chart, chart } from '../charts/line-chart.ts';
 import { type Html, html, trusted } from '../html/html.ts';
 import { page } from '../html/page.ts';
 import { table } from '../html/tables.ts';

@@ -4,7 +4,7 @@ import type { Value } from '../../base/operation.ts';
 import type { Call } from '../../checkers/calls.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import { type AnomalyWalk, type Judgement, walkAnomaly } from '../../checkers/walk-anomaly.ts';
-import { cycleFigure } from '../figure/cycle-figure.ts';
+import { cycleFigure } from '../charts/cycle-figure.ts';
 import { momentOf } from '../told.ts';
 import { type ShownTransaction, edgesIn, transactionsIn } from '../transaction-text.ts';
 import { headline, suffices } from '../verdict-text.ts';

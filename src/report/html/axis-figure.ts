@@ -4,7 +4,7 @@
  * zooms and moves the drawing along the axis; without it the drawing shows the whole run.
  */
 import { duration } from '../../base/figures.ts';
-import { faultBands, faultBar, faultBars } from '../figure/fault-bars.ts';
+import { faultBands, faultBar, faultBars } from '../charts/fault-bars.ts';
 import {
   type Frame,
   LANE,
@@ -17,9 +17,9 @@ import {
   round,
   timeScale,
   timeUnit,
-} from '../figure/frame.ts';
-import { levelLine, nodeRows, timeGrid, totalPlot, viewMarks } from '../figure/plots.ts';
-import type { RunSeries, Sample } from '../figure/run-series.ts';
+} from '../charts/frame.ts';
+import { levelLine, nodeRows, timeGrid, totalPlot, viewMarks } from '../charts/plots.ts';
+import type { RunSeries, Sample } from '../charts/run-series.ts';
 import { xmlText } from '../../base/xml-text.ts';
 import { type Html, trusted } from './html.ts';
 import { type Latencies, latencies } from './latencies.ts';

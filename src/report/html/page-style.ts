@@ -1,5 +1,5 @@
 /** The style of the pages: one column, the colours of the drawings, light and dark, and no buttons in print. */
-import { DARK_COLORS, LIGHT_COLORS, STYLE } from '../figure/style.ts';
+import { DARK_COLORS, LIGHT_COLORS, STYLE } from '../charts/style.ts';
 
 /** The text of a `<style>` element. */
 export const PAGE_STYLE = [

@@ -2,7 +2,7 @@ import { copyFile, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promi
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { testFolder } from '../../history/folder.case.ts';
-import { checkArgument } from '../../run/check/check-argument.ts';
+import { checkArgument } from '../../checkers/analyze/check-argument.ts';
 import { withDrawings } from '../draw-check.ts';
 import { filesOfRun, renewLinks } from './renew-links.ts';
 import { runLinks } from './run-links.ts';

@@ -1,9 +1,9 @@
 /** The content of a page. */
 import type { Judgement } from '../../checkers/walk-anomaly.ts';
 import type { History } from '../../history/event.ts';
-import type { Plan } from '../../run/plan/plan.ts';
-import type { Results, VerdictDocument } from '../../run/results.ts';
-import type { Sample } from '../figure/run-series.ts';
+import type { Plan } from '../../harness/plan/plan.ts';
+import type { Results, VerdictDocument } from '../../harness/runner/results.ts';
+import type { Sample } from '../charts/run-series.ts';
 import type { RunFile } from './run-links.ts';
 
 export interface ReportInput {

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../../history/event.ts';
-import type { VerdictDocument } from '../../run/results.ts';
-import { figureInput } from '../figure/run.case.ts';
+import type { VerdictDocument } from '../../harness/runner/results.ts';
+import { figureInput } from '../charts/run.case.ts';
 import type { ReportInput } from './report-input.ts';
 import { runPage } from './run-page.ts';
 

@@ -5,8 +5,8 @@
 import { relative } from 'node:path';
 import { count } from '../../base/figures.ts';
 import type { Judgement } from '../../checkers/walk-anomaly.ts';
-import type { PagedRun } from '../../run/fuzz-run.ts';
-import { type RunSeries, type Sample, runSeries } from '../figure/run-series.ts';
+import type { PagedRun } from '../../harness/runner/fuzz-run.ts';
+import { type RunSeries, type Sample, runSeries } from '../charts/run-series.ts';
 import { isToScale } from '../told.ts';
 import { anomaliesSection } from './anomaly-section.ts';
 import { axisFigure } from './axis-figure.ts';

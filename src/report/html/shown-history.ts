@@ -1,6 +1,6 @@
 /** What the page of a check draws: the whole history, read again, or of a large one only what the verdict names. */
-import { readToJudge } from '../../run/check/check-events.ts';
-import type { FileReport } from '../../run/check/check-argument.ts';
+import { readToJudge } from '../../checkers/analyze/check-events.ts';
+import type { FileReport } from '../../checkers/analyze/check-argument.ts';
 import type { ReportInput } from './report-input.ts';
 
 /** Reading more than this again, as objects, takes many times as long as the check. */

@@ -2,8 +2,8 @@
 import { count, duration, plural } from '../../base/figures.ts';
 import { within } from '../../base/within.ts';
 import type { PropertyResult } from '../../checkers/verdict.ts';
-import type { FaultResult } from '../../run/results.ts';
-import type { RunSeries, Sample } from '../figure/run-series.ts';
+import type { FaultResult } from '../../harness/runner/results.ts';
+import type { RunSeries, Sample } from '../charts/run-series.ts';
 import { figureTexts, words } from '../property-text.ts';
 import { signOf } from '../verdict-sign.ts';
 import { type Html, type Part, html } from './html.ts';

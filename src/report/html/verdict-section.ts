@@ -1,9 +1,9 @@
 /** The head of a page: the verdict in plain words, how sure it is, and what was run. Pure. */
 import { pasteable } from '../../base/pasteable.ts';
 import { count, duration, plural } from '../../base/figures.ts';
-import type { Plan } from '../../run/plan/plan.ts';
-import { outcomeTexts } from '../../run/drive/tally.ts';
-import type { Results, VerdictDocument } from '../../run/results.ts';
+import type { Plan } from '../../harness/plan/plan.ts';
+import { outcomeTexts } from '../../harness/runner/tally.ts';
+import type { Results, VerdictDocument } from '../../harness/runner/results.ts';
 import { modelLines } from '../transaction-text.ts';
 import { type Line, withText } from '../text.ts';
 import { leadersText, logRows, servedText } from '../run-text.ts';

@@ -5,10 +5,10 @@
  */
 import { duration } from '../../base/figures.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import { short, ticks } from '../figure/axis.ts';
-import { classOf, round, WIDTH } from '../figure/frame.ts';
-import { timeLine } from '../figure/plots.ts';
-import type { FaultSpan } from '../figure/run-series.ts';
+import { short, ticks } from '../charts/axis.ts';
+import { classOf, round, WIDTH } from '../charts/frame.ts';
+import { timeLine } from '../charts/plots.ts';
+import type { FaultSpan } from '../charts/run-series.ts';
 import { cut } from '../../base/cut.ts';
 import { xmlText } from '../../base/xml-text.ts';
 import { type Html, trusted } from './html.ts';

@@ -3,7 +3,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { xmlText } from '../../base/xml-text.ts';
 import type { Evidence } from '../../maelstrom/workloads/workload.ts';
-import { cycleFile } from '../figure/cycle-figure.ts';
+import { cycleFile } from '../charts/cycle-figure.ts';
 import { operationsOf } from '../html/operations.ts';
 import { PAGE_STYLE } from '../html/page-style.ts';
 import { windowOf } from '../html/window.ts';

@@ -1,6 +1,6 @@
 /** The faults of a recorded test, each with its time, and the links or nodes that it struck. */
 import type { TestEvent } from '../../maelstrom/history.ts';
-import type { Chart } from '../figure/line-chart.ts';
+import type { Chart } from '../charts/line-chart.ts';
 
 export interface FaultSpan {
   /** Decides the colour: `partition`, `kill`, `pause`. */

@@ -1,7 +1,7 @@
 /** The three graphs that every test of Maelstrom has: latencies, their quantiles, and answers per second. */
 import type { TestEvent } from '../../maelstrom/history.ts';
-import { roundUp } from '../figure/axis.ts';
-import { type Chart, type Series, chartFile } from '../figure/line-chart.ts';
+import { roundUp } from '../charts/axis.ts';
+import { type Chart, type Series, chartFile } from '../charts/line-chart.ts';
 import { quantile } from '../html/latencies.ts';
 import { overTest } from './faults.ts';
 import { type Operation, operationsOf } from './operations.ts';

@@ -2,9 +2,9 @@
 import type { TestEvent } from '../../maelstrom/history.ts';
 import { within } from '../../base/within.ts';
 import { lagsOf } from '../../maelstrom/judge/realtime-lag.ts';
-import { jsonKey } from '../../maelstrom/protocol/json.ts';
+import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
 import { type LogStep, pollsOf } from '../../maelstrom/workloads/log-steps.ts';
-import { type Point, type Series, chartFile, colorOf } from '../figure/line-chart.ts';
+import { type Point, type Series, chartFile, colorOf } from '../charts/line-chart.ts';
 import { overTest } from './faults.ts';
 
 /** The graphs, by the names of their files. `clients`: number of clients at work at the same time. */

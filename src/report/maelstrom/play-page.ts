@@ -1,7 +1,7 @@
 /** A page that plays a test of Maelstrom's nodes: one file that opens from disk and can be sent. */
-import { drawSvg } from '../../diagram/draw-svg.ts';
+import { drawSvg } from '../../base/diagram/draw-svg.ts';
 import { type Letter, lettersThatMatter, textOf, traceOf } from '../../maelstrom/explain/matter.ts';
-import { isClient, isOfClient } from '../../maelstrom/protocol/message.ts';
+import { isClient, isOfClient } from '../../harness/wire/node-protocol/message.ts';
 import type { Judged } from '../../maelstrom/store/stored-test.ts';
 import type { TestOptions } from '../../maelstrom/test-options.ts';
 import { count, plural } from '../../base/figures.ts';

@@ -1,7 +1,7 @@
 /** Writes the drawings and pages of a test. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { drawSvg } from '../../diagram/draw-svg.ts';
+import { drawSvg } from '../../base/diagram/draw-svg.ts';
 import { lettersOf, traceOf } from '../../maelstrom/explain/matter.ts';
 import { readJournal } from '../../maelstrom/network/journal.ts';
 import { type Judged, registersOf } from '../../maelstrom/store/stored-test.ts';

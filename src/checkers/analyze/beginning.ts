@@ -1,0 +1,55 @@
+/** What `--init` means for a history: its text is JSON, or else whatever of its readings the history bears out. */
+import type { Value } from '../../base/operation.ts';
+import type { History } from '../../history/event.ts';
+import { EdnMap, ednValue, formAt } from '../../history/formats/edn.ts';
+import { type Initials, keysOf } from '../../history/initial-writes.ts';
+import { asIn, holds } from '../../history/normalize/same-text.ts';
+import type { CheckJob } from './checked.ts';
+
+interface Beginning {
+  /** Of all keys. */
+  readonly initial?: Value | undefined;
+  readonly initials?: Initials | undefined;
+}
+
+/** With numbers as text where the history has them so. `headed`: it is one of ours, which tell numbers from text. */
+export function beginningOf(
+  job: CheckJob,
+  history: History,
+  headed: boolean,
+): Beginning & { readonly notes: readonly string[] } {
+  const typed = job.request.initial;
+  const other = otherReading(typed);
+  const isMeant =
+    other !== undefined && !holds(history, typed as string) && hasKeys(history, other);
+  const { initial, initials } = isMeant ? other : { initial: typed, initials: job.initials };
+  const notes = isMeant
+    ? [`--init is taken as ${JSON.stringify(initials ?? initial)}: the history has no such text`]
+    : [];
+  if (headed || (initial ?? initials) === undefined) return { initial, initials, notes };
+  const formed = asIn(history);
+  return {
+    initial: initial === undefined ? undefined : formed(initial),
+    initials:
+      initials && Object.fromEntries(Object.entries(initials).map(([key, x]) => [key, formed(x)])),
+    notes,
+  };
+}
+
+/** What else a text may say: `x=1,y=2`, `{x: 1}`, and as EDN `{:x 1}`, `[1 2]`, `:empty`, `nil`. Undefined: nothing. */
+export function otherReading(text: Value | undefined): Beginning | undefined {
+  if (typeof text !== 'string' || !/^[[{:]|=|^nil$/.test(text)) return undefined;
+  const edn = text.startsWith('{')
+    ? text.replaceAll("'", '"').replaceAll(/(?<=[\w"])[:=]/g, ' ')
+    : text.replace(/^.+=.+$/, (pairs) => `{${pairs.replaceAll('=', ' ')}}`);
+  const found = formAt(edn);
+  if (found?.isLast !== true) return undefined;
+  const value = ednValue(found.form);
+  if (!(found.form instanceof EdnMap)) return { initial: value };
+  return { initials: Object.fromEntries(value as readonly (readonly Value[])[]) as Initials };
+}
+
+function hasKeys(history: History, { initials }: Beginning): boolean {
+  const keys = keysOf(history);
+  return initials === undefined || Object.keys(initials).some((name) => keys.has(name));
+}

@@ -1,0 +1,280 @@
+/** Keys, answers and operations that others tell in ways of their own. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { asMeant } from '../../history/normalize/as-meant.ts';
+import { writtenHistory } from '../../history/formats/write-history.ts';
+import { parseHistory } from '../../history/read.ts';
+import { dir, events, judged, judgesBoth, operations, rows } from './brought.case.ts';
+
+/** An operation in EDN: what was asked, and what was said. */
+function op(process: number, f: string, asked: unknown, said = asked): string {
+  return [asked, said]
+    .map((value, i) => {
+      const type = i === 0 ? 'invoke' : 'ok';
+      return `{:process ${process} :type :${type} :f :${f} :value ${String(value)}}\n`;
+    })
+    .join('');
+}
+
+/** Key a gets 1, then 2; key b gets 3 and is read; then a is read. As one register it is invalid either way. */
+function onTwoKeys(
+  written: (key: string, value: number) => string,
+  asked: (key: string) => string,
+  said = written,
+): (read: number) => string {
+  return (read) =>
+    op(0, 'write', written('a', 1)) +
+    op(0, 'write', written('a', 2)) +
+    op(0, 'write', written('b', 3)) +
+    op(1, 'read', asked('b'), said('b', 3)) +
+    op(1, 'read', asked('a'), said('a', read));
+}
+
+const pair = (key: string, value: number): string => `["${key}" ${value}]`;
+const bare = (key: string): string => `"${key}"`;
+const alone = (_: string, value: number): string => String(value);
+
+describe('keys in the values', () => {
+  const forms = {
+    'reads ask with the key alone': onTwoKeys(pair, bare),
+    'with the key in a list': onTwoKeys(pair, (key) => `["${key}"]`),
+    'and are answered with the value alone': onTwoKeys(pair, bare, alone),
+    'the first operation is such a read': (read: number) =>
+      op(2, 'read', '"a"', 'nil') + onTwoKeys(pair, bare, alone)(read),
+    'key and value by their names': onTwoKeys(
+      (key, value) => `{:key "${key}" :value ${value}}`,
+      (key) => `{:key "${key}"}`,
+    ),
+  };
+  judgesBoth({
+    ...forms,
+    'the same in JSON': (read) =>
+      rows(
+        events(read).map(([process, type, f, value]) => ({
+          ...{ process, type, f },
+          value: { key: 'a', ...(value !== null && { value }) },
+        })),
+      ),
+  });
+
+  test.each(Object.entries(forms))('%s: convert keeps the verdict', async (_, form) => {
+    for (const read of [1, 2]) {
+      const { history } = asMeant(parseHistory(form(read), 'history.edn'));
+      const converted = [...writtenHistory(history, 'edn')].join('');
+      expect(await judged(converted)).toMatch(read === 1 ? /^false/ : /^true/);
+    }
+  });
+
+  test('a cas with key, old and new value by their names', async () => {
+    const before = op(0, 'write', '{:key 7 :value 1}') + op(0, 'cas', '{:key 7 :from 1 :to 2}');
+    const read = (value: number): string => op(1, 'read', '{:key 7}', `{:key 7 :value ${value}}`);
+    expect(await judged(before + read(2))).toMatch(/^true/);
+    expect(await judged(before + read(1))).toMatch(/^false/);
+  });
+
+  test('where reads ask with nothing a map is one value, and --independent no says so of all', async () => {
+    const [a, b] = ['{:key "a" :value 1}', '{:key "b" :value 2}'];
+    const written = op(0, 'write', a) + op(0, 'write', b);
+    expect(await judged(written + op(1, 'read', 'nil', a))).toMatch(/^false/);
+    expect(await judged(onTwoKeys(pair, bare)(2), { independent: 'no' })).toMatch(/^false/);
+  });
+
+  test('maps of several keys are transactions', async () => {
+    const written = op(0, 'write', '{:x 1 :y 1}') + op(0, 'write', '{:x 2 :y 2}');
+    const read = (y: number): string => op(1, 'read', '{:x nil :y nil}', `{:x 2 :y ${y}}`);
+    expect(await judged(written + read(2))).toMatch(/^true\n.*taken as a transaction/);
+    expect(await judged(written + read(1))).toMatch(/^false/);
+  });
+
+  test.each([
+    ['txn', 'txn', 'w', 'r'],
+    ['write', 'read', 'write', 'read'],
+  ])('transactions behind different keys share nothing: %s', async (writes, reads, w, r) => {
+    const history = (read: number): string =>
+      op(0, writes, `[1 [[:${w} :x 1]]]`) +
+      op(0, writes, `[2 [[:${w} :x 2]]]`) +
+      op(1, reads, `[1 [[:${r} :x nil]]]`, `[1 [[:${r} :x ${read}]]]`);
+    for (const asked of [{}, { independent: 'yes' }, { model: 'multi-register' }] as const) {
+      expect(await judged(history(1), asked)).toMatch(/^true/);
+      expect(await judged(history(2), asked)).toMatch(/^false/);
+    }
+  });
+});
+
+describe('reads that found nothing', () => {
+  const table = (...all: readonly string[]): string =>
+    ['client,op,value,start,end', ...all.map((row, i) => `0,${row},${2 * i},${2 * i + 1}`)].join(
+      '\n',
+    );
+
+  test.each(['(nil)', '<nil>', 'undefined', 'NOT_FOUND', 'ErrNoKey', 'N/A', '-'])(
+    '%s is nil',
+    async (word) => {
+      expect(await judged(table(`read,${word}`, 'write,1', 'read,1'))).toMatch(
+        /^true\n[^]*is taken as nil, since nobody wrote it/,
+      );
+      expect(await judged(table('write,1', `read,${word}`))).toMatch(/^false\n.*returned nil/);
+    },
+  );
+
+  test('in a history of Jepsen it says more than nil does', async () => {
+    const written = op(0, 'write', 1);
+    expect(await judged(written + op(1, 'read', 'nil', ':not-found'))).toMatch(/^false/);
+  });
+
+  test('not if somebody wrote it, or keys begin with it', async () => {
+    const wrong = table('write,missing', 'read,missing', 'write,1', 'read,missing');
+    expect(await judged(wrong)).toMatch(/^false\n.*returned "missing"/);
+    // With a remark it is a history for the general reader.
+    const asked = { request: { initial: 'missing' } };
+    const found = op(0, 'read', 'nil', ':missing') + op(0, 'write', 1) + op(0, 'read', 'nil', 1);
+    for (const text of [found, `${found}{:process 0 :type :info :f :done}`])
+      expect(await judged(text, asked)).toMatch(/^true(?![^]*taken as nil)/);
+  });
+
+  test('a checker of the user gets the word', async () => {
+    const path = join(dir, 'sees-word.mjs');
+    const check = "(h) => h.events[1].value === 'missing' ? { valid: true } : undefined";
+    writeFileSync(path, `export default { name: 'word', check: ${check} };`);
+    const asked = { ownCheckers: [path], request: { checkers: [] } };
+    expect(await judged(op(0, 'read', 'nil', ':missing'), asked)).toMatch(/^true/);
+  });
+
+  test('a field says that nothing was found, and the value is that of Go', async () => {
+    const missed = { client: 1, op: 'read', value: 0, found: false };
+    const all = operations(2);
+    expect(await judged(rows([{ ...missed, start: 0, end: 0.5 }, ...all]))).toMatch(/^true/);
+    expect(await judged(rows([...all, { ...missed, start: 7, end: 8 }]))).toMatch(
+      /^false\n.*returned nil/,
+    );
+  });
+});
+
+describe('events', () => {
+  const lines =
+    (line: (process: number, type: string, f: string, value: number | 'nil') => string) =>
+    (read: number): string =>
+      events(read)
+        .map(([process, type, f, value]) => line(process, type, f, value ?? 'nil'))
+        .join('\n');
+  const vectors = lines((p, type, f, value) => `[${p}\t:${type} :${f} ${value}]`);
+  judgesBoth({
+    'as vectors, as old data of Knossos have them': vectors,
+    'all in one vector': (read) => `[${vectors(read).replaceAll('\n', ' ')}]`,
+    'typed without colons': lines((...fields) => fields.join(' ')),
+    'the same with a key': lines((p, type, f, value) => `${p} ${type} ${f} x ${value}`),
+    'with namespaces': lines(
+      (p, type, f, v) => `{:process ${p} :type :${type} :f :db/${f} :value ${v}}`,
+    ),
+    'with two times': (read) =>
+      rows(
+        events(read).map(([client, type, f, value], time) => ({
+          ...{ type, f, value, client },
+          ...{ time, timestamp: 1_700_000_000 + time },
+        })),
+      ),
+    'with a remark between them': (read) =>
+      `${op(0, 'write', 1)}{:process 0 :type :info :f :log :value "hi"}\n${op(0, 'write', 2)}${op(1, 'final-read', 'nil', read)}`,
+    'with ok in the place of what was written': (read) =>
+      op(0, 'write', 1, ':ok') + op(0, 'cas', '[1 2]', true) + op(1, 'read', 'nil', read),
+    'with false where a cas found another value': (read) =>
+      op(0, 'write', 1) +
+      op(0, 'write', 2) +
+      op(0, 'cas', '[5 1]', false) +
+      op(1, 'read', 'nil', read),
+    'with a cas of nothing, whose old value has a field': (read) =>
+      rows([
+        { client: 2, op: 'cas', old: null, value: 7, start: 0, end: 0.5 },
+        ...operations(read),
+      ]),
+  });
+
+  test('an end without its invocation is no remark, if others invoke such operations', async () => {
+    const text = `${op(0, 'store', 1)}{:process 1 :type :info :f :store :value 2}`;
+    expect(await judged(text)).toMatch(/^refused: .*line 3: an "info" for process 1/);
+  });
+
+  test.each(['', 'INFO  jepsen.util - '])(
+    '--map names the operations of "%s0 :ok"',
+    async (head) => {
+      const text = lines((p, type, f, v) => `${head}${p}\t:${type}\t:${f[0]}-it\t${v}`);
+      expect(await judged(text(1), { map: 'read=r-it,write=w-it' })).toMatch(/^false/);
+      expect(await judged(text(2), { map: 'read=r-it,write=w-it' })).toMatch(/^true/);
+    },
+  );
+
+  test.each([
+    ['W', 'R'],
+    ['put', 'get'],
+    ['SET', 'Read'],
+  ])('micro-operations may be called %s and %s', async (w, r) => {
+    const history = (read: number): string =>
+      op(0, 'txn', `[[:${w} :x 1]]`) + op(1, 'txn', `[[:${r} :x nil]]`, `[[:${r} :x ${read}]]`);
+    expect(await judged(history(1))).toMatch(/^true/);
+    expect(await judged(history(2))).toMatch(/^false\ngarbage-read/);
+  });
+
+  test('a model of the user gets micro-operations by the names that they have', async () => {
+    const path = join(dir, 'puts.mjs');
+    const step = "(s, op) => (op.value[0][0] === 'put' ? s : undefined)";
+    writeFileSync(path, `export default { name: 'puts', init: 0, key: (s) => s, step: ${step} };`);
+    expect(await judged(op(0, 'txn', '[[:put :x 1]]'), { model: path })).toMatch(/^true/);
+  });
+
+  test.each(['final-read', 'db/read'])('a checker of the user gets %s by that name', async (f) => {
+    const path = join(dir, `sees-${f.length}.mjs`);
+    const check = `(h) => h.events[2].f === '${f}' ? { valid: true } : undefined`;
+    writeFileSync(path, `export default { name: 'name', check: ${check} };`);
+    const asked = { ownCheckers: [path], request: { checkers: [] } };
+    expect(await judged(op(0, 'write', 1) + op(0, f, 'nil', 1), asked)).toMatch(/^true/);
+  });
+
+  test('what a check found is no history', async () => {
+    expect(await judged('{:perf {:valid? true},\n :valid? false}')).toMatch(
+      /^refused: .*give the history.edn/,
+    );
+  });
+
+  // To learn the shape of each such row took seconds.
+  test('a table with long lists', async () => {
+    const elements = Array.from({ length: 1500 }, (_, i) => i);
+    const added = elements.map((i) => `0,add,${i},${2 * i},${2 * i + 1}`);
+    const read = elements
+      .slice(-150)
+      .map((i) => `1,read,"[${elements.slice(0, i).join()}]",${2 * i - 1},${2 * i}`);
+    expect(await judged(['client,op,value,start,end', ...read, ...added].join('\n'))).toMatch(
+      /^true/,
+    );
+  });
+});
+
+describe('values and events of EDN', () => {
+  test.each([
+    ['#{1 2 10}', '#{10 2 1}', '#{1 2 11}'],
+    ['#{:a "b" nil}', '#{nil "b" :a}', '#{:a "b" 0}'],
+    ['{:k #{[1 2] [2 1] 3}}', '{:k #{3 [2 1] [1 2]}}', '{:k #{3 [2 1] [1 3]}}'],
+  ])('the set %s is %s, and not %s', async (written, same, other) => {
+    const read = (value: string): string => op(0, 'write', written) + op(1, 'read', 'nil', value);
+    expect(await judged(read(same))).toMatch(/^true/);
+    expect(await judged(read(other))).toMatch(/^false/);
+  });
+
+  const plain = (read: number): string =>
+    op(0, 'write', 1) + op(0, 'write', 2) + op(1, 'read', 'nil', read);
+  judgesBoth({
+    'names of fields as texts': (read) => plain(read).replaceAll(/:(\w+)/g, '"$1"'),
+    'lines that only log or sleep': (read) =>
+      `{:type :log :value "go"}\n${plain(read)}{:type :sleep :value 1 :process 0}\n`,
+  });
+
+  test('a set for each node is not taken for elements', async () => {
+    const text = op(0, 'add', 1) + op(1, 'read', 'nil', '{"n1" #{1} "n2" #{1}}');
+    expect(await judged(text)).toMatch(/^refused: the read of event 3 shows a map of sets/);
+  });
+
+  test('who asks for keys and is answered with no map has not read nil', async () => {
+    const text = op(1, 'read', '{:x nil :y nil}', '7') + op(0, 'write', '{:x 1 :y 2}');
+    expect(await judged(text)).toMatch(/^false\n.*returned 7/);
+  });
+});

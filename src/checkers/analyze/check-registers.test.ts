@@ -1,0 +1,185 @@
+/** A history that is judged in parts has the verdict that it has as a whole. */
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { type Random, random } from '../../base/random.ts';
+import type { HistoryEvent } from '../../history/event.ts';
+import { writtenHistory } from '../../history/formats/write-history.ts';
+import { readPacked } from '../../history/columnar/read-packed.ts';
+import type { CheckJob, Checked } from './checked.ts';
+import { checkJob } from './check-job.ts';
+import { RegisterCheck } from './check-registers.ts';
+
+type Told = Pick<HistoryEvent, 'type' | 'f' | 'value'> & { readonly client: number };
+
+/** A write and a read that overlap, some thirty times; of an unsound key the last read saw what nobody wrote. */
+function story(r: Random, sound: boolean): Told[] {
+  let now = 0;
+  const told: Told[] = [];
+  const rounds = 10 + r.below(40);
+  for (let round = 1; round <= rounds; round++) {
+    const lost = r.below(20) === 0;
+    const seen = lost || r.below(2) === 0 ? now : round;
+    const read = sound || round < rounds ? seen : 1e6;
+    told.push({ client: lost ? 2 + round : 0, type: 'invoke', f: 'write', value: round });
+    told.push({ client: 1, type: 'invoke', f: 'read', value: null });
+    if (!lost) told.push({ client: 0, type: 'ok', f: 'write', value: round });
+    told.push({ client: 1, type: 'ok', f: 'read', value: read });
+    if (!lost) now = round;
+  }
+  return told;
+}
+
+/** Keys that come and go, five at a time, and one whose only operation lasts from the first event to the last. */
+function comingAndGoing(r: Random, events: number, sound: boolean): HistoryEvent[] {
+  const made: HistoryEvent[] = [];
+  const add = ({ client, ...event }: Told, key: number): void => {
+    const process = client + 100 * key;
+    made.push({ ...event, key, process, index: made.length, time: made.length });
+  };
+  const long = { client: 0, f: 'write', value: 5 } as const;
+  add({ ...long, type: 'invoke' }, 0);
+  const lanes = Array.from({ length: 5 }, () => ({ key: 0, left: [] as Told[] }));
+  for (let key = 1; made.length < events;) {
+    const lane = r.pick(lanes);
+    const event = lane.left.shift();
+    if (event !== undefined) add(event, lane.key);
+    else {
+      lane.key = key++;
+      lane.left = story(r, sound || lane.key % 100 !== 0);
+    }
+  }
+  for (const { key, left } of lanes) for (const event of left) add(event, key);
+  add({ ...long, type: 'ok' }, 0);
+  return made;
+}
+
+let dir: string;
+beforeAll(async () => {
+  dir = await mkdtemp(join(tmpdir(), 'hermes-parts-'));
+});
+afterAll(() => rm(dir, { recursive: true }));
+
+test.each([
+  ['jsonl', true],
+  ['jsonl', false],
+  ['edn', true],
+] as const)('%s, sound: %s', async (format, sound) => {
+  const events = comingAndGoing(random(`parts/${format}/${sound}`), 60_000, sound);
+  const path = join(dir, `${sound}.${format}`);
+  const header = { hermes: 1, initial: 0, model: 'cas-register' } as const;
+  await writeFile(path, [...writtenHistory({ header, events, nemesis: [] }, format)].join(''));
+  const job: CheckJob = { path, request: { initial: 0 }, model: 'cas-register' };
+  const registers = new RegisterCheck(job, () => {}, undefined);
+  const parts: number[] = [];
+  const rest = await readPacked(path, {
+    parts: {
+      knows: registers.knows,
+      room: 4000,
+      take: async (part) => {
+        parts.push(part.n);
+        return registers.take(part);
+      },
+    },
+  });
+  const parted = rest && (await registers.finish(rest));
+  const whole = await checkJob(job);
+  expect(parts.length).toBeGreaterThan(2);
+  expect(Math.max(...parts)).toBeLessThan(events.length / 3);
+  const { valid, keys, operations } = whole.verdict;
+  expect(valid).toBe(sound);
+  expect(parted?.verdict).toMatchObject({ valid, keys, operations });
+  const wrong = ({ verdict }: typeof whole): unknown =>
+    verdict.valid === false && new Set(verdict.anomalies.map(({ key }) => key));
+  expect(parted && wrong(parted)).toEqual(wrong(whole));
+});
+
+/** The check of a table of events, in parts. */
+async function inParts(name: string, rows: readonly string[]): Promise<Checked | undefined> {
+  const path = join(dir, name);
+  await writeFile(path, ['process,event,op,key,value,index', ...rows].join('\n'));
+  const registers = new RegisterCheck({ path, request: {} }, () => {}, undefined);
+  const take = registers.take.bind(registers);
+  const rest = await readPacked(path, { parts: { knows: registers.knows, room: 100_000, take } });
+  return rest && registers.finish(rest);
+}
+
+/** On each of 400 keys a thousand operations, the last of which sees what nobody wrote. */
+function allWrong(): string[] {
+  return Array.from({ length: 400_000 }, (_, i) => {
+    const call = `${i < 399_600 ? 'write' : 'read'},${i % 400},${i}`;
+    return `0,invoke,${call},\n0,ok,${call},`;
+  });
+}
+
+test('where more is wrong than can be explained, the rest is left out and counted', async () => {
+  const { verdict, notes } = (await inParts('wrong.csv', allWrong())) as Checked;
+  expect(verdict).toMatchObject({ valid: false, keys: 400, operations: 400_000 });
+  const anomalies = verdict.valid === false ? verdict.anomalies : [];
+  expect(anomalies[0]?.why).toMatch(/returned 399600/);
+  expect(notes).toContain(
+    `so much is wrong that the check left out ${400 - anomalies.length} keys`,
+  );
+}, 120_000);
+
+test('a large history with too many events is refused', async () => {
+  const rows = [...allWrong(), `0,invoke,read,1,,${2 ** 31}`];
+  await expect(inParts('long.csv', rows)).rejects.toThrow(/up to 2,147,483,647/);
+});
+
+/** Keys are written one after the other. Some of the first are read without an answer, the last ones with one. */
+function answeredLate(): readonly (readonly [f: string, key: string, value: number | ''])[] {
+  return Array.from({ length: 20_000 }, (_, i) => {
+    // Long names, so that the file has several blocks.
+    const key = `key-${i}`.padEnd(200, '-');
+    const read = i % 1000 === 0 || i > 15_000;
+    return [
+      ['write', key, i + 1] as const,
+      ...(read ? [['read', key, i > 15_000 ? i + 1 : ''] as const] : []),
+    ];
+  }).flat();
+}
+
+const TABLES = {
+  operations: () => [
+    'client,op,key,value,start,end',
+    ...answeredLate().map(([f, key, value], i) => `0,${f},${key},${value},${2 * i},${2 * i + 1}`),
+  ],
+  events: () => [
+    'process,event,op,key,value',
+    ...answeredLate().flatMap(([f, key, value]) => [
+      `0,invoke,${f},${key},${f === 'read' ? '' : value}`,
+      `0,ok,${f},${key},${value}`,
+    ]),
+  ],
+} as const;
+
+test.each(['operations', 'events'] as const)(
+  'reads without an answer say the same in all parts of a table of %s',
+  async (rows) => {
+    const path = join(dir, `${rows}.csv`);
+    await writeFile(path, TABLES[rows]().join('\n'));
+    const job: CheckJob = { path, request: {} };
+    const registers = new RegisterCheck(job, () => {}, undefined);
+    const said: string[] = [];
+    const rest = await readPacked(path, {
+      rows: 500,
+      parts: {
+        knows: registers.knows,
+        room: 2000,
+        take: async (part) => {
+          said.push(part.nilRead);
+          return registers.take(part);
+        },
+      },
+    });
+    const parted = rest && (await registers.finish(rest));
+    const wrong = (checked: typeof parted): unknown =>
+      checked?.verdict.valid === false && checked.verdict.anomalies.length;
+    expect(said.length).toBeGreaterThan(1);
+    expect(new Set(said)).toEqual(new Set(['unset']));
+    expect(wrong(parted)).toBe(16);
+    expect(wrong(await checkJob(job))).toBe(16);
+  },
+);

@@ -1,0 +1,125 @@
+/**
+ * Checks a history of registers as columns. A history that is too large to be judged at once is judged in parts, some
+ * keys after the others; of these parts only sums are kept.
+ */
+import { basename } from 'node:path';
+import { plural } from '../../base/figures.ts';
+import { packedCheck } from '../check-packed.ts';
+import { type KeySum, type Told, emptySum, sumOf, verdictOf } from '../key-sum.ts';
+import type { CheckProgress } from '../linearizable.ts';
+import { nilReadIn } from '../../history/history-parser.ts';
+import type { PackedHistory } from '../../history/columnar/packed-history.ts';
+import type { Parts } from '../../history/columnar/read-packed.ts';
+import { inUsualForm, numbersNote } from '../../history/normalize/same-text.ts';
+import { asRegisters, isOfRegister, isOnTexts, modelOf, nameNotes } from './as-registers.ts';
+import type { CheckJob, Checked } from './checked.ts';
+import { explainable } from './explainable.ts';
+import { type Helpers, judgeKeys } from './key-team.ts';
+import { readingNotes } from './reading-notes.ts';
+
+export class RegisterCheck implements Parts {
+  readonly knows = isOfRegister;
+  readonly #job: CheckJob;
+  readonly #onProgress: (progress: CheckProgress) => void;
+  readonly #helpers: Helpers | undefined;
+  /** Sum of the parts so far; undefined: there was none. */
+  #sum: KeySum | undefined;
+  #ms = 0;
+  #workers = 1;
+  /** Keys that were left out, since more is wrong already than can be explained. */
+  #left = 0;
+
+  constructor(
+    job: CheckJob,
+    onProgress: (progress: CheckProgress) => void,
+    helpers: Helpers | undefined,
+  ) {
+    this.#job = job;
+    this.#onProgress = onProgress;
+    this.#helpers = helpers;
+  }
+
+  /** Judges the keys of one part. False: the general check has to judge the whole history. */
+  async take(part: PackedHistory): Promise<boolean> {
+    const sum = this.#sum;
+    if (sum === undefined || explainable(sum.anomalies).length === sum.anomalies.length)
+      return (await this.#judge(part, true)) !== undefined;
+    this.#left += part.keys.length;
+    this.#sum = sumOf(sum, emptySum(part.n, part.keys.length));
+    return true;
+  }
+
+  /** Judges the rest, or all if there were no parts. Undefined: the general check has to judge the history. */
+  async finish(rest: PackedHistory): Promise<Checked | undefined> {
+    const told = await this.#judge(rest, this.#sum !== undefined);
+    if (told === undefined || this.#sum === undefined) return undefined;
+    const judged = verdictOf(this.#sum, told);
+    const verdict = { ...judged, checkMs: this.#ms, workers: this.#workers };
+    const { header, headed, nemesis, split } = rest;
+    const answer = { verdict, notes: this.#notes(rest) };
+    if (verdict.valid !== false) return { ...answer, shown: { header, events: [], nemesis } };
+    const { explainSuspects } = await import('./explain-suspects.ts');
+    const read = { header, headed, nemesis, split, n: rest.reordered ? 0 : verdict.operations };
+    const ask = {
+      ...(isOnTexts(rest, this.#job.model) && { model: 'append-kv' }),
+      ...this.#ask(rest),
+    };
+    const explained = await explainSuspects(this.#job, read, verdict, ask);
+    return explained && { ...answer, ...explained };
+  }
+
+  #notes(history: PackedHistory): string[] {
+    const { path, model, request } = this.#job;
+    const { header, notes, split, nils, foreign, textsOnly, numbersAsText } = history;
+    const chosenNil = foreign && request.nilRead === undefined && !isOnTexts(history, model);
+    return [
+      ...notes.map((note) => `${basename(path)}: ${note}`),
+      ...(numbersAsText > 0 && !textsOnly ? [numbersNote(numbersAsText)] : []),
+      ...nameNotes(history, model),
+      ...readingNotes(split, this.#ask(history).nilRead, nils, chosenNil),
+      ...((model ?? header.model) === undefined ? [modelNote(modelOf(history))] : []),
+      ...(this.#left > 0
+        ? [`so much is wrong that the check left out ${plural(this.#left, 'key')}`]
+        : []),
+    ];
+  }
+
+  async #judge(history: PackedHistory, partial: boolean): Promise<Told | undefined> {
+    if (history.answersElsewhere) return undefined;
+    const began = performance.now();
+    const judged = this.#sum?.keys ?? 0;
+    const onProgress = ({ done, of, ...progress }: CheckProgress): void =>
+      this.#onProgress({
+        ...progress,
+        done: judged + done,
+        of: Math.max(of, history.allKeys ?? 0),
+      });
+    const ask = { ...this.#ask(history), onProgress, last: true, partial };
+    const check = packedCheck(asRegisters(history, this.#job.model), ask);
+    if (check === undefined) return undefined;
+    this.#workers = Math.max(this.#workers, await judgeKeys(check, this.#helpers));
+    const sum = check.sum();
+    if (sum === undefined) return undefined;
+    this.#sum = this.#sum === undefined ? sum : sumOf(this.#sum, sum);
+    this.#ms += performance.now() - began;
+    onProgress({ done: sum.keys, of: sum.keys });
+    return check.told;
+  }
+
+  #ask(history: PackedHistory) {
+    const { request, model, verdictOnly = false } = this.#job;
+    const onTexts = isOnTexts(history, model);
+    const nilRead = onTexts
+      ? 'unset'
+      : (request.nilRead ?? nilReadIn(history.header) ?? history.nilRead);
+    const ask = { ...request, ...(model !== undefined && { model }), nilRead, verdictOnly };
+    const { initial } = request;
+    if (history.headed || typeof initial !== 'string') return ask;
+    return { ...ask, initial: onTexts && initial === '' ? null : inUsualForm(initial) };
+  }
+}
+
+/** The note on a model that nobody named. */
+export function modelNote(model: string): string {
+  return `model: ${model} (by its operations)`;
+}

@@ -1,0 +1,107 @@
+/** The loads that the flags of `hermes bench` ask for: shares, keys, clients, rates, CPU. */
+import { availableParallelism } from 'node:os';
+import { resolve } from 'node:path';
+import { UserError } from '../../base/user-error.ts';
+import { READ, RMW, WRITE } from '../../bench/load/requests.ts';
+import { type Mix, USUAL, ycsbMix } from '../../bench/mix.ts';
+import { readTrace } from '../../bench/trace.ts';
+import type { Load } from '../../bench/turn.ts';
+import { given } from '../../harness/runner/given.ts';
+import { numbers, seconds, words } from './flag-lists.ts';
+import type { BenchFlags } from './flags.ts';
+
+/** Cores for each replica. Where stores are compared, replicas share two thirds of them; clients have the rest. */
+export function coresOf({ cpus }: BenchFlags, several: boolean, nodes: number): number | undefined {
+  if (cpus === 'none' || (cpus === undefined && !several)) return undefined;
+  if (cpus === undefined) return Math.floor((67 * availableParallelism()) / nodes) / 100;
+  const [found] = numbers('cpus', cpus, 0.01, 1024);
+  return found;
+}
+
+/** The mix of requests in a recorded trace. */
+export async function recordedMix(
+  flags: BenchFlags,
+  trace: string,
+): Promise<{ readonly mix: Mix; readonly largest: number }> {
+  const drawn = (['writes', 'rmws', 'ycsb', 'keys', 'key-dist', 'value-size'] as const).find(
+    (flag) => flags[flag] !== undefined,
+  );
+  if (drawn !== undefined)
+    throw new UserError(`--trace says itself what --${drawn} would.`, 'Leave one of them out.');
+  const { kinds, names, sizes, times } = await readTrace(trace);
+  if (flags.rate === 'recorded' && times === undefined)
+    throw new UserError(
+      `${trace} has no times, or they run backwards.`,
+      'Leave out --rate recorded, or put the seconds before each request.',
+    );
+  const share = (kind: number): number =>
+    Math.round((100 * kinds.filter((each) => each === kind).length) / kinds.length);
+  const written = sizes.filter((_, i) => kinds[i] !== READ);
+  const bytes = written.reduce((sum, size) => sum + size, 0);
+  const mix: Mix = {
+    writes: share(WRITE),
+    rmws: share(RMW),
+    keys: names.starts.length - 1,
+    chosen: 'recorded',
+    valueBytes: written.length === 0 ? USUAL.valueBytes : Math.round(bytes / written.length),
+    trace: resolve(trace),
+  };
+  return { mix, largest: written.reduce((most, size) => Math.max(most, size), 0) };
+}
+
+export function loadsOf(
+  flags: BenchFlags,
+  cores: number | undefined,
+  recorded?: Mix,
+): readonly Load[] {
+  const quick = flags.quick === true;
+  const warmMs = 1000 * seconds('warm-up', flags['warm-up'] ?? (quick ? '0.3' : '1'), 0);
+  const measureMs = 1000 * seconds('time', flags.time ?? (quick ? '1' : '3'), 0.1);
+  const clients = flags.concurrency;
+  return (recorded === undefined ? mixesOf(flags) : [recorded]).flatMap((mix) =>
+    numbers('pipeline', flags.pipeline, 1, 10_000).flatMap((depth) =>
+      ratesOf(flags).map((rate): Load => {
+        return { mix, clients, depth, rate, cores, warmMs, measureMs };
+      }),
+    ),
+  );
+}
+
+function ratesOf({ rate, trace }: BenchFlags): readonly Load['rate'][] {
+  if (rate === 'recorded' && trace !== undefined) return [rate];
+  return rate === undefined ? [undefined] : numbers('rate', rate, 1, 1e8);
+}
+
+function mixesOf(flags: BenchFlags): readonly Mix[] {
+  const common = {
+    ...USUAL,
+    ...(flags.ycsb !== undefined && ycsbMix(flags.ycsb)),
+    ...given({ keys: flags.keys, valueBytes: flags['value-size'] }),
+  };
+  const chosen = flags['key-dist'] === undefined ? [common.chosen] : distributions(flags);
+  const writes = numbers('writes', flags.writes ?? String(common.writes), 0, 100);
+  const rmws = numbers('rmws', flags.rmws ?? String(common.rmws), 0, 100);
+  return chosen.flatMap((each) =>
+    writes.flatMap((write) =>
+      rmws.map((rmw) => {
+        if (write + rmw > 100)
+          throw new UserError(
+            `${write} % writes and ${rmw} % read-modify-writes are more than all requests.`,
+          );
+        return { ...common, chosen: each, writes: write, rmws: rmw };
+      }),
+    ),
+  );
+}
+
+function distributions(flags: BenchFlags): Mix['chosen'][] {
+  return words(flags['key-dist'] ?? '').map((text) => {
+    const exponent = Number(/^zipf:(.+)$/.exec(text)?.[1] ?? (text === 'zipf' ? 0.99 : Number.NaN));
+    if (text === 'uniform' || text === 'latest') return text;
+    if (exponent > 0 && exponent < 10) return exponent;
+    throw new UserError(
+      `--key-dist ${text}: there is no such distribution.`,
+      'Give uniform, latest, or zipf:0.99.',
+    );
+  });
+}

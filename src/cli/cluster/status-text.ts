@@ -1,0 +1,176 @@
+/** The table of `hermes cluster status`. */
+import { count } from '../../base/figures.ts';
+import { loadProtocol } from '../../kv/protocols/protocols.ts';
+import type { NodeStatus } from '../../base/operation.ts';
+import { faultText } from '../../harness/nemesis/fault-text.ts';
+import { factsText } from '../../kv/protocols/status.ts';
+import type { ClusterReport, NodeReport } from './cluster-status.ts';
+import { transferText, viewText } from './view-text.ts';
+
+/**
+ * One cluster: a headline, a line per node, the faults that are on.
+ * @param width columns of the terminal: what matters least is left out of a table that is wider
+ */
+export function statusText(
+  report: ClusterReport,
+  before?: ClusterReport,
+  width = Infinity,
+): string {
+  const { name, protocol, mode, runtime, upMs } = report;
+  const system = mode === undefined ? protocol : `${protocol}, ${mode}`;
+  const headline = `cluster ${name} · ${system} · ${runtime} · up ${duration(upMs)}`;
+  const rows = report.nodes.map((node) => row(node, rateOf(node, report, before)));
+  const lines = [
+    headline,
+    ...membershipLines(report),
+    ...table(rows, columnsOf(rows, report), width),
+    ...remarks(report),
+  ];
+  const names = report.nodes.map((node) => node.name);
+  if (report.faults.length > 0) {
+    lines.push(
+      '  faults',
+      ...report.faults.map((fault) => `    #${fault.id} ${faultText(fault, names)}`),
+      `    end them: hermes cluster heal${nameFlag(name)}`,
+    );
+  }
+  return lines.join('\n');
+}
+
+/** The view, and who decides on the next one. */
+function membershipLines({ view, leader, founders, nodes, protocol }: ClusterReport): string[] {
+  if (view === undefined) return [];
+  const gone = founders.filter((founder) => !nodes.some(({ name }) => name === founder));
+  // If a log on disk names the members, the members themselves decide.
+  const isLogged = loadProtocol(protocol)?.survives.data === 'disk';
+  const deciding = `decided by ${founders.join(' ')}${gone.length === 0 ? '' : ` (gone: ${gone.join(' ')})`}`;
+  const words = [viewText(view), `leader ${leader ?? 'nobody'}`, ...(isLogged ? [] : [deciding])];
+  return [`  ${words.join(' · ')}`];
+}
+
+/** Remarks on nodes that do not fit into a column. */
+function remarks({ nodes, name }: ClusterReport): string[] {
+  const flag = nameFlag(name);
+  const copying = nodes.flatMap(({ name: node, status }) => {
+    const text = status === undefined ? '' : transferText(status);
+    return text === '' ? [] : [`  ${node} copies the data  ${text}`];
+  });
+  const silent = nodes.flatMap(({ name: node, status }) =>
+    status?.vote === 'lost'
+      ? [
+          `  ${node} lost its disk and has no part in decisions: hermes cluster reset ${node}${flag}`,
+        ]
+      : [],
+  );
+  const lost = nodes.some(({ state }) => state === 'lost')
+    ? [`  nobody holds the data any more: hermes cluster reset${flag} starts anew, empty`]
+    : [];
+  return [...copying, ...silent, ...lost];
+}
+
+/** ` --name x`, for lines that people can paste. */
+export function nameFlag(name: string): string {
+  return name === 'default' ? '' : ` --name ${name}`;
+}
+
+/** On a narrow terminal, the columns with the lowest `matters` are left out first. */
+const COLUMNS = [
+  { key: 'node', title: 'node', matters: 9 },
+  { key: 'state', title: 'state', matters: 8 },
+  { key: 'host', title: 'host', matters: 7 },
+  { key: 'address', title: 'address', matters: 7 },
+  { key: 'epoch', title: 'epoch', matters: 6 },
+  { key: 'facts', title: 'protocol', matters: 6 },
+  { key: 'lease', title: 'lease', matters: 2 },
+  { key: 'keys', title: 'keys', matters: 5 },
+  { key: 'others', title: 'not valid', matters: 4 },
+  { key: 'rate', title: 'msgs/s', matters: 3 },
+  { key: 'memory', title: 'memory', matters: 1 },
+] as const;
+
+type Column = (typeof COLUMNS)[number];
+type Row = Partial<Record<Column['key'], string>>;
+
+/** The columns that have something to say. The epoch does only if a node has another one than the view above. */
+function columnsOf(rows: readonly Row[], { view }: ClusterReport): Column[] {
+  return COLUMNS.filter(({ key }) =>
+    rows.some((each) => {
+      const word = each[key];
+      return word !== undefined && (key !== 'epoch' || word !== String(view?.epoch));
+    }),
+  );
+}
+
+function row(node: NodeReport, rate: number | undefined): Row {
+  const { status } = node;
+  const { name, state, address, host } = node;
+  const own = { node: name, state, address, ...(host !== undefined && { host }) };
+  if (status === undefined) return own;
+  const { all, present = all } = status.keys;
+  const memory = (status as NodeStatus & { memoryBytes?: number }).memoryBytes;
+  return {
+    ...own,
+    ...(status.epoch > 0 && { epoch: String(status.epoch) }),
+    ...(status.facts !== undefined && { facts: factsText(status) }),
+    ...(status.epoch > 0 &&
+      status.leaseLeftUs !== null && { lease: `${Math.round(status.leaseLeftUs / 1000)} ms` }),
+    ...(present !== undefined && { keys: count(present), others: otherStates(status) }),
+    ...(rate !== undefined && { rate: count(Math.round(rate)) }),
+    ...(memory !== undefined && { memory: `${Math.round(memory / 1e6)} MB` }),
+  };
+}
+
+/** Keys that are not simply valid, by state: `I 12, W 3`. */
+function otherStates(status: NodeStatus): string {
+  const words = Object.entries(status.keys).filter(
+    ([state, keys]) => !['V', 'all', 'present'].includes(state) && keys > 0,
+  );
+  return words.length === 0
+    ? '–'
+    : words.map(([state, keys]) => `${state} ${count(keys)}`).join(', ');
+}
+
+/** Protocol messages sent and received in a second, between two looks. */
+function rateOf(node: NodeReport, now: ClusterReport, before?: ClusterReport): number | undefined {
+  const old = before?.nodes.find(({ name }) => name === node.name)?.status;
+  const { status } = node;
+  if (before === undefined || old === undefined || status === undefined) return undefined;
+  if (status.incarnation !== old.incarnation || now.upMs <= before.upMs) return undefined;
+  return ((messages(status) - messages(old)) * 1000) / (now.upMs - before.upMs);
+}
+
+function messages({ counters }: NodeStatus): number {
+  return (counters['framesSent'] ?? 0) + (counters['framesReceived'] ?? 0);
+}
+
+/** Puts columns two blanks apart. Those that matter least are left out until the table fits. */
+function table(rows: readonly Row[], columns: readonly Column[], width: number): string[] {
+  const words = [
+    columns.map(({ title }) => title),
+    ...rows.map((each) => columns.map(({ key }) => each[key] ?? '–')),
+  ];
+  const widths = columns.map((_, i) => Math.max(...words.map((line) => line[i]?.length ?? 0)));
+  const all = widths.reduce((sum, each) => sum + 2 + each, 0);
+  if (all > width && columns.length > 1) {
+    const least = Math.min(...columns.map(({ matters }) => matters));
+    return table(
+      rows,
+      columns.filter(({ matters }) => matters !== least),
+      width,
+    );
+  }
+  return words.map((line) =>
+    line
+      .map((word, i) => `  ${word.padEnd(widths[i] ?? 0)}`)
+      .join('')
+      .trimEnd(),
+  );
+}
+
+/** `42 s`, `3 m`, `2 h 5 m`. */
+export function duration(ms: number): string {
+  const seconds = Math.round(ms / 1000);
+  if (seconds < 60) return `${seconds} s`;
+  const minutes = Math.floor(seconds / 60);
+  return minutes < 60 ? `${minutes} m` : `${Math.floor(minutes / 60)} h ${minutes % 60} m`;
+}

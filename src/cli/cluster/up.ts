@@ -1,0 +1,97 @@
+/** `hermes cluster up`: opens a cluster that stays, with its steps on the terminal. */
+import { plural } from '../../base/figures.ts';
+import { nodeName } from '../../base/node-name.ts';
+import type { System, Target } from '../../harness/target.ts';
+import { type PlaceSettings, runtimeOf } from '../../harness/cluster/runtimes.ts';
+import { findHolder } from '../../harness/cluster/supervisor/holder-client.ts';
+import { findTool } from '../../harness/cluster/netns/tool.ts';
+import { clusterReport, type ClusterReport } from './cluster-status.ts';
+import { nameFlag } from './status-text.ts';
+
+/** Longer lines are broken. */
+const COLUMNS = 80;
+
+export interface UpRequest {
+  readonly name: string;
+  readonly nodes: number;
+  readonly runtime: string;
+  readonly basePort: number | undefined;
+  readonly links: 'proxy' | 'direct';
+  readonly target: Target;
+  readonly place?: PlaceSettings;
+}
+
+export interface UpResult extends ClusterReport {
+  /** Why this runtime was chosen. */
+  readonly why: string;
+  readonly ms: number;
+}
+
+/** Starts the cluster. `onPhase`: called as each step begins. Throws a `UserError` that names node and step. */
+export async function upCluster(
+  request: UpRequest,
+  onPhase: (phase: string) => void,
+  signal: AbortSignal,
+): Promise<UpResult> {
+  const began = performance.now();
+  const { runtime, why } = await runtimeOf(request.runtime, request.place);
+  const { name, basePort, links, target } = request;
+  const nodes = Array.from({ length: request.nodes }, (_, id) => nodeName(id));
+  const options = { name, nodes, basePort, links, detached: true };
+  const system = await runtime.open(target, options, onPhase, signal);
+  const ms = Math.round(performance.now() - began);
+  return { ...(await described(system, name)), why, ms };
+}
+
+/** Where replicas run, by runtime. */
+const PLACES: Readonly<Record<string, string>> = {
+  process: 'on loopback',
+  netns: 'in network namespaces',
+  docker: 'in containers',
+};
+
+async function described(system: System, name: string): Promise<ClusterReport> {
+  const holder = await findHolder(name);
+  if (holder === undefined) throw new Error(`cluster ${name} ended as soon as it was up`);
+  try {
+    return await clusterReport(await holder.call('describe', {}));
+  } finally {
+    holder.close();
+    await system.stop();
+  }
+}
+
+/** The cluster's addresses, and lines to try next. */
+export function upText(result: UpResult): string {
+  const { name, nodes, runtime, hosts, system, links, why, ms } = result;
+  const place = hosts === undefined ? (PLACES[runtime] ?? runtime) : `on ${hosts.join(', ')}`;
+  const reason = why === 'as asked' ? '' : `, ${why}`;
+  const lines = [
+    `✔ cluster ${name}: ${plural(nodes.length, 'replica')} ${place} (${runtime}${reason})   ${(ms / 1000).toFixed(1)} s`,
+    ...addressLines(nodes),
+  ];
+  const flag = nameFlag(name);
+  const [first, last] = [nodes[0], nodes.at(-1)];
+  if (first === undefined || last === undefined) return lines.join('\n');
+  if (system === 'hermes' && findTool('redis-cli') !== undefined) {
+    const cli = (node: typeof first): string => `redis-cli -p ${node.address.split(':').at(-1)}`;
+    lines.push(`  try   ${cli(first)} set greeting hello && ${cli(last)} get greeting`);
+  } else if (system !== 'other') lines.push(`  try   hermes repl ${first.name}${flag}`);
+  const then = ['hermes cluster status --watch', 'hermes cluster down'].map((line) => line + flag);
+  // Plain processes that talk directly cannot be cut off from each other.
+  const whole = runtime === 'process' && links === 'direct';
+  if (nodes.length > 2)
+    then.unshift(`hermes cluster ${whole ? 'kill n1' : 'partition n1 / n2 n3'}${flag}`);
+  const line = `  then  ${then.join(' · ')}`;
+  lines.push(line.length <= COLUMNS ? line : `  then  ${then.join('\n        ')}`);
+  return lines.join('\n');
+}
+
+/** Three to a line, which fit into 80 columns. */
+function addressLines(nodes: ClusterReport['nodes']): string[] {
+  const words = nodes.map(({ name, address }) => `${name}  ${address}`);
+  const lines: string[] = [];
+  for (let at = 0; at < words.length; at += 3)
+    lines.push(`  ${words.slice(at, at + 3).join('     ')}`);
+  return lines;
+}

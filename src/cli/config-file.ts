@@ -1,0 +1,145 @@
+/**
+ * `hermes.config.ts`, `.js` or `.json` in the working directory: flags that a project always uses, by their names on
+ * the command line. Flags that are typed win.
+ */
+import { readFile } from 'node:fs/promises';
+import { extname, resolve } from 'node:path';
+import { nearest } from '../base/nearest.ts';
+import { UserError } from '../base/user-error.ts';
+import { importFile } from '../base/modules/import-file.ts';
+
+/** The part of oclif's flags that is needed here. */
+interface Flag {
+  readonly type: 'boolean' | 'option';
+  readonly char?: string;
+  readonly aliases?: readonly string[];
+  readonly allowNo?: boolean;
+  readonly exclusive?: readonly string[];
+}
+type Flags = Readonly<Record<string, Flag>>;
+/** The part of oclif's config that says which commands there are, and their flags. */
+export interface Known {
+  readonly commands: readonly { readonly id: string; readonly flags: Flags }[];
+}
+type Section = Readonly<Record<string, unknown>>;
+
+export interface Asked {
+  /** `cluster:up`. */
+  readonly id: string;
+  readonly argv: readonly string[];
+  /** All flags of the command. */
+  readonly flags: Flags;
+}
+
+/** The words that the file adds to the command line. Throws a `UserError` that names what is wrong in the file. */
+export async function addedBy(file: string, asked: Asked, known: Known): Promise<string[]> {
+  const content = await readConfig(file);
+  const wrong = (message: string, hint?: string): UserError =>
+    new UserError(`${file}: ${message}`, hint);
+  const found = new Map<string, unknown>();
+  for (const [name, value] of Object.entries(content)) {
+    const id = name.replaceAll(' ', ':');
+    const command = known.commands.find((each) => each.id === id);
+    if (command !== undefined && isSection(value)) {
+      for (const [key, inner] of Object.entries(value)) {
+        const flag = flagNamed(key);
+        if (!(flag in command.flags))
+          throw wrong(`hermes ${name} has no flag --${flag}.`, meant(flag, command.flags));
+        if (id === asked.id) found.set(flag, inner);
+      }
+      continue;
+    }
+    const flag = flagNamed(name);
+    const anywhere = Object.assign({}, ...known.commands.map((each) => each.flags)) as Flags;
+    if (!(flag in anywhere)) {
+      const names = known.commands.map((each) => each.id.replaceAll(':', ' '));
+      throw wrong(
+        `"${name}" is no command, and no flag of one.`,
+        meant(name, anywhere, names) ??
+          'Flags stand below the name of their command: { "fuzz": { "nodes": 3 } }.',
+      );
+    }
+    if (flag in asked.flags && !found.has(flag)) found.set(flag, value);
+  }
+  return [...found].flatMap(([name, value]) => {
+    const flag = asked.flags[name];
+    return flag === undefined || isSettled(name, asked) ? [] : wordsOf(name, flag, value, wrong);
+  });
+}
+
+async function readConfig(file: string): Promise<Section> {
+  const hint = 'It holds flags by command: { "fuzz": { "nodes": 3 } }.';
+  let content: unknown;
+  try {
+    content =
+      extname(file) === '.json'
+        ? JSON.parse(await readFile(file, 'utf8'))
+        : (await importFile(resolve(file))).default;
+  } catch (error) {
+    throw new UserError(`${file} cannot be read: ${(error as Error).message}.`, hint);
+  }
+  if (!isSection(content)) throw new UserError(`${file} holds no object of flags.`, hint);
+  return content;
+}
+
+function isSection(value: unknown): value is Section {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+/** Flags may be written in camel case: `timeLimit` is `--time-limit`. */
+function flagNamed(key: string): string {
+  return key.replaceAll(/(?<=[a-z])[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+}
+
+function meant(typed: string, flags: Flags, commands: readonly string[] = []): string | undefined {
+  const found = nearest(typed, [...Object.keys(flags), ...commands]);
+  return found === undefined ? undefined : `Did you mean "${found}"?`;
+}
+
+/** Flags that the environment can set too. It wins over the file. */
+const BY_ENVIRONMENT: Readonly<Record<string, string>> = {
+  runtime: 'HERMES_RUNTIME',
+  'docker-host': 'DOCKER_HOST',
+};
+
+/** True: the flag was set on the command line or by the environment, or a typed flag excludes it. */
+function isSettled(name: string, { argv, flags }: Asked): boolean {
+  if (process.env[BY_ENVIRONMENT[name] ?? ''] !== undefined) return true;
+  const end = argv.indexOf('--');
+  const words = end === -1 ? argv : argv.slice(0, end);
+  const typed = Object.keys(flags).filter((each) => isTyped(each, flags[each], words));
+  return typed.some(
+    (each) =>
+      each === name ||
+      flags[each]?.exclusive?.includes(name) === true ||
+      flags[name]?.exclusive?.includes(each) === true,
+  );
+}
+
+function isTyped(name: string, flag: Flag | undefined, words: readonly string[]): boolean {
+  const long = [name, `no-${name}`, ...(flag?.aliases ?? [])];
+  return words.some(
+    (word) =>
+      long.some((each) => word === `--${each}` || word.startsWith(`--${each}=`)) ||
+      (flag?.char !== undefined && word.startsWith(`-${flag.char}`)),
+  );
+}
+
+/** The flag as it would be typed. */
+function wordsOf(
+  name: string,
+  flag: Flag,
+  value: unknown,
+  wrong: (message: string) => UserError,
+): string[] {
+  if (flag.type === 'boolean') {
+    if (typeof value !== 'boolean') throw wrong(`--${name} is true or false.`);
+    if (value) return [`--${name}`];
+    return flag.allowNo === true ? [`--no-${name}`] : [];
+  }
+  const values: readonly unknown[] = Array.isArray(value) ? value : [value];
+  const plain = (each: unknown): each is string | number =>
+    ['string', 'number'].includes(typeof each);
+  if (!values.every(plain)) throw wrong(`--${name} takes a text or a number, or a list of them.`);
+  return values.map((each) => `--${name}=${each}`);
+}

@@ -1,0 +1,71 @@
+/** A batch of seeds in text: its progress and its results. */
+import { count, duration, plural } from '../../base/figures.ts';
+import { leftText, msLeft } from '../../base/time-left.ts';
+import { signOf } from '../../report/verdict-sign.ts';
+import type { RunOutcome } from '../../harness/runner/results.ts';
+import type { SimulatedBatch } from '../../kv/simulate/simulated-batch.ts';
+import type { SimulatedTotals } from '../../kv/simulate/simulated-sums.ts';
+
+/** The most seeds without a verdict that are named. */
+const MOST_UNKNOWN = 5;
+
+/** `132 of 500 seeds  61 seeds/s  84,000 operations/s  410,000 messages/s  2,310 s simulated`. */
+export function progressOf(sofar: SimulatedTotals): string {
+  const { seeds, of, unknown, wallMs } = sofar;
+  const left = leftText(msLeft(seeds, of, wallMs));
+  return [
+    [`${count(seeds)} of ${plural(of, 'seed')}`, ...(left === undefined ? [] : [left])].join(', '),
+    ...rates(sofar),
+    ...(unknown > 0 ? [`${count(unknown)} unknown`] : []),
+  ].join('  ');
+}
+
+function rates({ seeds, operations, messages, simulatedNs, wallMs }: SimulatedTotals): string[] {
+  const rate = (n: number): string => {
+    const perSecond = (n * 1000) / Math.max(1, wallMs);
+    return perSecond < 10 ? perSecond.toFixed(1) : count(Math.round(perSecond));
+  };
+  return [
+    `${rate(seeds)} seeds/s`,
+    `${rate(operations)} operations/s`,
+    `${rate(messages)} messages/s`,
+    `${count(Math.round(simulatedNs / 1e9))} s simulated`,
+  ];
+}
+
+/** The results: the verdict, the effects of faults, the seeds without a verdict. */
+export function summaryOf(batch: SimulatedBatch): string[] {
+  const { seeds, totals, valid, interrupted, bitten, toothless } = batch;
+  const faults = Object.entries(bitten).map(([kind, times]) => `${kind} ${count(times)}`);
+  const good = totals.seeds - totals.unknown - (valid === false ? 1 : 0);
+  return [
+    `${signOf(valid).sign} ${count(good)} of ${plural(totals.seeds, 'seed')} valid${interrupted ? ', ended on request' : ''}, ${plural(totals.operations, 'operation')}, ${plural(totals.messages, 'message')}, ${duration(totals.simulatedNs / 1e6)} simulated in ${duration(totals.wallMs)} on ${plural(totals.workers, 'core')}`,
+    `  faults       ${faults.join(', ') || 'none'}`,
+    ...seeds
+      .filter((seed) => seed.valid === 'unknown')
+      .slice(0, MOST_UNKNOWN)
+      .map(({ reason, again }) => `  unknown      ${reason}: ${again}`),
+    ...(toothless.length > 0 && valid !== false ? [`  missing      ${neverBit(toothless)}`] : []),
+    `  rate         ${rates(totals).slice(0, 3).join(', ')}`,
+  ];
+}
+
+/** `kill, clock never had an effect (--allow-missing-faults)`. */
+function neverBit(toothless: readonly string[]): string {
+  return `${toothless.join(', ')} never had an effect (--allow-missing-faults)`;
+}
+
+/** For real runs that are all valid, although a kind of fault had no effect in any; else empty. */
+export function toothlessLines(toothless: readonly string[], runs: number): string[] {
+  return toothless.length === 0
+    ? []
+    : [`? unknown   in ${plural(runs, 'run')} ${neverBit(toothless)}`];
+}
+
+/** An invalid seed without a recorded run. */
+export function unrecordedLines({ anomalies, again }: RunOutcome): string[] {
+  return [
+    ...anomalies.map(({ type, why }) => `✘ invalid   ${type}: ${why}`),
+    `  again        ${again}`,
+  ];
+}

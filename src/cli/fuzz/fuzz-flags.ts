@@ -1,0 +1,60 @@
+/** Turns the flags of `hermes fuzz` into a request for plans and options of the session. */
+import { UserError } from '../../base/user-error.ts';
+import { hostNames } from '../../harness/cluster/hosts/host-names.ts';
+import { pageOfRun } from '../../report/html/run-page.ts';
+import { runFigure } from '../../report/charts/throughput-figure.ts';
+import { patternsOf } from '../../checkers/analyze/log-patterns.ts';
+import { FLAGS, type PlanRequest } from '../../harness/plan/plan-request.ts';
+import { parseShard } from '../../harness/plan/shard.ts';
+import type { FuzzFlags } from './flags.ts';
+import type { SessionOptions } from './fuzz-session.ts';
+
+/** Throws a `UserError` for a text that is no number. */
+export function requestOf(flags: FuzzFlags): PlanRequest {
+  const typed = Object.entries(FLAGS).map(([field, flag]) => [field, flags[flag]]);
+  return {
+    ...(Object.fromEntries(typed) as PlanRequest),
+    bugs: flags.bug?.flatMap((names) => names.split(',')),
+    nodes: nodesOf(flags),
+    hosts: flags.hosts === undefined ? undefined : hostNames(flags.hosts),
+    expect: flags.expect?.flatMap((names) => names.split(',')),
+    nemesisIntervalS: numberOf('nemesis-interval', flags['nemesis-interval']),
+    timeScale: numberOf('time-scale', flags['time-scale']),
+  };
+}
+
+/** The options of the session that come from flags. Throws a `UserError` for a wrong pattern. */
+export function sessionOptionsOf(flags: FuzzFlags) {
+  patternsOf(flags['log-pattern']);
+  const keep =
+    flags.keep === true ? 'always' : flags['keep-on-failure'] === true ? 'on-failure' : 'never';
+  return {
+    seed: flags.seed,
+    seeds: flags.seeds,
+    shard: flags.shard === undefined ? undefined : parseShard(flags.shard),
+    runs: flags.runs,
+    store: flags.store,
+    keep,
+    allowMissingFaults: flags['allow-missing-faults'] === true,
+    stopOnViolation: flags['stop-on-violation'] === true,
+    check: { timeLimitS: flags['check-time-limit'], memoryMb: flags['check-memory'] },
+    logPatterns: flags['log-pattern'],
+    junit: flags.junit,
+    trace: flags.trace,
+    draw: flags.figure ? runFigure : undefined,
+    page: flags.report ? pageOfRun : undefined,
+  } satisfies Partial<SessionOptions>;
+}
+
+function nodesOf({ nodes, node }: FuzzFlags): PlanRequest['nodes'] {
+  if (node !== undefined && node.length > 0) return node.flatMap((names) => names.split(','));
+  if (nodes === undefined) return undefined;
+  return /^\d+$/.test(nodes) ? Number(nodes) : nodes.split(',');
+}
+
+function numberOf(flag: string, text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  const x = Number(text);
+  if (text.trim() !== '' && Number.isFinite(x)) return x;
+  throw new UserError(`--${flag} ${text} is no number.`, `An example: --${flag} 1.5.`);
+}

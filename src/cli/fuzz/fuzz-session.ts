@@ -1,0 +1,236 @@
+/** `hermes fuzz` from parsed flags to printed verdicts: prepares the runs, shows their progress, prints the results. */
+import { randomInt } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { scheduleText } from '../../harness/nemesis/fault-text.ts';
+import { expectStore, runsIn } from '../../history/store.ts';
+import { expectWritable, writeWhole } from '../../history/write-whole.ts';
+import { junitXml } from '../../report/junit.ts';
+import { runText } from '../../report/run-text.ts';
+import { Attempts } from '../../harness/runner/attempts.ts';
+import { type Batch, fuzzBatch, seedsOf } from '../../harness/runner/fuzz-batch.ts';
+import type { FuzzRunOptions, FuzzResult } from '../../harness/runner/fuzz-run.ts';
+import { makePlan } from '../../harness/plan/make-plan.ts';
+import type { Plan } from '../../harness/plan/plan.ts';
+import { type Shard, type ShardInfo, seedsOfShard, shardInfo } from '../../harness/plan/shard.ts';
+import type { SimulatedBatch } from '../../kv/simulate/simulated-batch.ts';
+import type { PlanRequest } from '../../harness/plan/plan-request.ts';
+import { isSimulated } from '../../harness/plan/place.ts';
+import { prepareTest } from '../../harness/plan/test-setup.ts';
+import { toothlessLines, unrecordedLines } from './batch-text.ts';
+import { changesOf } from './changes.ts';
+import { headline } from './headline.ts';
+import { plainView, type View } from './plain-view.ts';
+import { listenToSignals } from './signals.ts';
+import { simulateSeeds } from './simulated-session.ts';
+
+export interface SessionOptions extends Pick<
+  FuzzRunOptions,
+  | 'store'
+  | 'keep'
+  | 'allowMissingFaults'
+  | 'stopOnViolation'
+  | 'check'
+  | 'logPatterns'
+  | 'draw'
+  | 'page'
+  | 'trace'
+> {
+  readonly request: PlanRequest;
+  readonly seed: number | undefined;
+  /** `a..b`; instead of `seed` and `runs`. */
+  readonly seeds: string | undefined;
+  /** Only this part of the seeds is run. */
+  readonly shard: Shard | undefined;
+  readonly runs: number;
+  readonly junit: string | undefined;
+  /** True: nothing is printed, and only the returned result counts (`--json`). */
+  readonly quiet: boolean;
+  /** What is printed beside the result: no progress, the usual, or a line for each step. */
+  readonly told: 'little' | 'usual' | 'much';
+  /** A line of the result: stdout. */
+  print(line: string): void;
+  /** A line of progress: stderr. */
+  note(line: string): void;
+}
+
+/** `--print-plan`: prints the plan of the first seed and starts nothing. */
+export async function printPlan(
+  options: Pick<SessionOptions, 'request' | 'seed' | 'seeds' | 'shard' | 'print'>,
+): Promise<Plan> {
+  const setup = await prepareTest(options.request);
+  const [seed = 0] = seedsFor({ ...options, runs: 1 }).own;
+  const plan = makePlan(setup.request, seed, setup.context);
+  options.print(headline(plan));
+  for (const line of scheduleText(plan, plan.nodes)) options.print(`  ${line}`);
+  if (plan.faults.length === 0) options.print('  no faults');
+  return plan;
+}
+
+/** Runs everything. Throws `EndedBySignal` where a signal ended it before a verdict. */
+export async function fuzzSession(options: SessionOptions): Promise<Batch> {
+  const { all, own: seeds } = seedsFor(options);
+  const several = all.length > 1;
+  expectStore(options.store);
+  await expectWritable(options.junit);
+  const setup = await prepareTest(options.request);
+  let view: View | undefined;
+  using signals = listenToSignals(() =>
+    (view?.say ?? options.note)(
+      'finishing: the history so far is judged (Ctrl-C again: clean up now)',
+    ),
+  );
+  try {
+    const makeView = await viewOf(options);
+    const simulated =
+      several && isSimulated(options.request)
+        ? await simulateSeeds(setup, seeds, { ...options, silent: isSilent(options) }, signals)
+        : undefined;
+    const recorded = simulated === undefined ? seeds : toRecord(simulated);
+    const recording = fuzzBatch(
+      setup,
+      recorded,
+      { ...options, several, interrupt: signals.interrupt, abort: signals.abort },
+      () => {
+        view?.close();
+        view = makeView();
+        return view;
+      },
+      (result, index) => {
+        view?.close();
+        const last =
+          index === recorded.length - 1 ||
+          result.verdict.valid !== true ||
+          result.results.interrupted;
+        if (!options.quiet && !last) options.print(runText(result, false));
+      },
+    );
+    const batch: Batch =
+      simulated === undefined
+        ? await recording
+        : {
+            runs: await recording.then(
+              ({ runs }) => runs,
+              (error: unknown) => unrecorded(error, simulated, signals.abort, options),
+            ),
+            valid: simulated.valid,
+            toothless: simulated.toothless,
+            simulated,
+          };
+    await finish(options, batch);
+    if (options.shard === undefined) return batch;
+    const shard = shardInfo(options.shard, all, setup, options);
+    return { ...batch, shard: { ...shard, ...wordsOf(batch) } };
+  } finally {
+    view?.close();
+  }
+}
+
+/** Prints the verdict first, so that no later error can hide it. */
+async function finish(options: SessionOptions, batch: Batch): Promise<void> {
+  const { junit, note, print, quiet, told } = options;
+  const last = batch.runs.at(-1);
+  const brief = told === 'little' && last?.verdict.valid === true;
+  if (last !== undefined && !quiet)
+    print(runText(last, !brief, brief ? undefined : await failureLine(options, last)));
+  if (batch.simulated === undefined && !quiet)
+    for (const line of toothlessLines(batch.toothless, batch.runs.length)) print(line);
+  if (junit === undefined) return;
+  const results = batch.simulated?.seeds ?? batch.runs.map((run) => run.results);
+  const attempts = new Attempts();
+  await attempts.try(`writing ${junit}`, () => writeWhole(junit, [junitXml(results)]));
+  for (const failed of attempts.failed) note(`warning: ${failed}`);
+}
+
+/** The runs as text, for `hermes merge`, which has only the document of a shard. */
+function wordsOf({ runs }: Batch): Pick<ShardInfo, 'lines' | 'text'> {
+  const last = runs.at(-1);
+  return {
+    lines: runs.map((run) => runText(run, false)),
+    text: last === undefined ? '' : runText(last, true),
+  };
+}
+
+/** The seeds of the whole batch, and those that are run here. */
+function seedsFor(
+  options: Pick<SessionOptions, 'seeds' | 'seed' | 'runs' | 'shard'>,
+): Record<'all' | 'own', readonly number[]> {
+  const { seeds, seed = freshSeed(), runs, shard } = options;
+  const all = seedsOf(seeds, seed, runs);
+  return { all, own: shard === undefined ? all : seedsOfShard(all, shard) };
+}
+
+/** The seeds of a simulated batch that are run again to be recorded: the one that ended it. */
+function toRecord({ seeds }: SimulatedBatch): number[] {
+  const last = seeds.at(-1);
+  return last?.valid === false ? [last.seed] : [];
+}
+
+/** Called when the failed seed could not be run again to be recorded. Its verdict stands. */
+function unrecorded(
+  error: unknown,
+  { seeds }: SimulatedBatch,
+  abort: AbortSignal,
+  { note, print, quiet }: SessionOptions,
+): [] {
+  const failed = seeds.at(-1);
+  if (abort.aborted || failed === undefined) throw error;
+  note(`warning: seed ${failed.seed} could not be recorded: ${(error as Error).message}`);
+  if (quiet) return [];
+  for (const line of unrecordedLines(failed)) print(line);
+  return [];
+}
+
+/**
+ * True: no progress is shown, since only the result is wanted. A shard shows it even with `--json`: it runs for long,
+ * and its document goes to a file.
+ */
+function isSilent({ quiet, told, shard }: SessionOptions): boolean {
+  return told === 'little' || (quiet && shard === undefined);
+}
+
+/** A view that is redrawn on a terminal; plain lines elsewhere. */
+async function viewOf(options: SessionOptions): Promise<() => View> {
+  if (isSilent(options)) return () => ({ close: () => undefined });
+  if (options.told === 'much') return () => plainView(options.note, changesOf);
+  const terminal =
+    !options.quiet &&
+    process.stdout.isTTY &&
+    process.stdin.isTTY &&
+    !process.env['CI'] &&
+    process.env['TERM'] !== 'dumb';
+  // Run from the sources, Node cannot load JSX.
+  if (!terminal || import.meta.url.endsWith('.ts')) return () => plainView(options.note);
+  const { liveView } = await import('./live-view.tsx');
+  return liveView;
+}
+
+/** A random seed, small enough to be typed. */
+function freshSeed(): number {
+  return randomInt(1, 10_000_000);
+}
+
+/** A planted bug that nearly every run shows. */
+const TELLING_BUG = 'read-while-invalid';
+
+/** A command that shows a failure; only after the first valid run in this store. */
+async function failureLine(
+  { request, store }: SessionOptions,
+  last: FuzzResult,
+): Promise<string | undefined> {
+  const ours =
+    last.plan.protocol === 'hermes' && last.plan.bugs.length === 0 && request.cluster === undefined;
+  if (last.verdict.valid !== true || !ours || (await validRuns(store)) > 1) return undefined;
+  return `hermes fuzz --bug ${TELLING_BUG}`;
+}
+
+/** How many runs in the store were valid; stops counting at two. */
+async function validRuns(store: string): Promise<number> {
+  let valid = 0;
+  for (const run of await runsIn(store)) {
+    const text = await readFile(join(run, 'results.json'), 'utf8').catch(() => '{}');
+    if (text.includes('"valid": true')) valid += 1;
+    if (valid > 1) return valid;
+  }
+  return valid;
+}

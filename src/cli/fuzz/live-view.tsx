@@ -1,0 +1,257 @@
+/**
+ * A view of the running test on a terminal, redrawn ten times a second at most: a line for each node with its state and
+ * rate, outcomes, latencies, faults.
+ */
+import { Box, render, Static, Text } from 'ink';
+import { useEffect, useState } from 'react';
+import { count, duration } from '../../base/figures.ts';
+import { fold } from '../../base/fold.ts';
+import { leftText } from '../../base/time-left.ts';
+import type { NodeName, NodeStatus } from '../../base/operation.ts';
+import { pasteable } from '../../base/pasteable.ts';
+import type { FaultKind } from '../../harness/nemesis/fault.ts';
+import type { Progress } from '../../harness/runner/driven.ts';
+import { outcomeTexts } from '../../harness/runner/tally.ts';
+import { factsText } from '../../kv/protocols/status.ts';
+import type { Plan } from '../../harness/plan/plan.ts';
+import { warningsOf } from '../../harness/plan/plan-warnings.ts';
+import { headline } from './headline.ts';
+import {
+  activeFaults,
+  followedText,
+  PHASES,
+  recordText,
+  runLeftMs,
+  type View,
+  violationText,
+  warningLine,
+} from './plain-view.ts';
+import { Rates } from './rates.ts';
+
+const REDRAW_MS = 100;
+
+/** Width of the drawing: that of the terminal, 80 at most. */
+function columns(): number {
+  return Math.min(80, process.stderr.columns || 80);
+}
+
+interface ShownStep {
+  readonly text: string;
+  readonly beganMs: number;
+  readonly endedMs: number | undefined;
+}
+
+/** What the drawing shows. The observer changes it in place. */
+export interface LiveState {
+  plan: Plan | undefined;
+  steps: ShownStep[];
+  look: (() => Progress) | undefined;
+  checking: boolean;
+  said: string | undefined;
+  readonly rates: Rates;
+}
+
+/** Draws on stderr, so that stdout carries the result alone. */
+export function liveView(): View {
+  const state: LiveState = {
+    plan: undefined,
+    steps: [],
+    look: undefined,
+    checking: false,
+    said: undefined,
+    rates: new Rates(),
+  };
+  const ink = render(<Live state={state} />, {
+    stdout: process.stderr,
+    stdin: process.stdin,
+    exitOnCtrlC: false,
+    patchConsole: false,
+  });
+  const endStep = (): void => {
+    state.steps = state.steps.map((step) =>
+      step.endedMs === undefined ? { ...step, endedMs: performance.now() } : step,
+    );
+  };
+  return {
+    onPlan: (plan) => void (state.plan = plan),
+    onPhase(text) {
+      endStep();
+      state.steps = [...state.steps, { text, beganMs: performance.now(), endedMs: undefined }];
+    },
+    onRunning(look) {
+      endStep();
+      state.look = look;
+    },
+    say: (line) => void (state.said = line),
+    onChecking: () => void (state.checking = true),
+    close: () => ink.unmount(),
+  };
+}
+
+/** The whole screen. */
+export function Live({ state }: { readonly state: LiveState }) {
+  const [, setTurn] = useState(0);
+  useEffect(() => {
+    const timer = setInterval(() => setTurn((turn) => turn + 1), REDRAW_MS);
+    return () => clearInterval(timer);
+  }, []);
+  const { plan, steps, look, checking, said, rates } = state;
+  if (plan === undefined) return null;
+  const done = steps.filter(({ endedMs }) => endedMs !== undefined);
+  const progress = look?.();
+  if (progress !== undefined) rates.look(progress);
+  return (
+    <Box flexDirection="column">
+      <Static items={[...headOf(plan), ...done]}>
+        {(item) =>
+          typeof item === 'string' ? (
+            <Text key="head">
+              {item}
+              {'\n'}
+            </Text>
+          ) : (
+            <StepLine key={item.text} step={item} />
+          )
+        }
+      </Static>
+      {steps.slice(done.length).map((step) => (
+        <StepLine key={step.text} step={step} />
+      ))}
+      {progress !== undefined && <Running plan={plan} progress={progress} rates={rates} />}
+      {said !== undefined && <Text>{folded(`  ${said}`)}</Text>}
+      {checking && <Text>{'  checking what was recorded'}</Text>}
+    </Box>
+  );
+}
+
+/** Breaks lines here, since Ink would ignore their indentation and break commands. */
+function folded(text: string): string {
+  return fold(pasteable(text), columns());
+}
+
+function headOf(plan: Plan): string[] {
+  return [headline(plan), ...warningsOf(plan).map(warningLine)].map(folded);
+}
+
+function StepLine({ step: { text, beganMs, endedMs } }: { readonly step: ShownStep }) {
+  const took = endedMs === undefined ? '…' : duration(endedMs - beganMs);
+  const name = text.padEnd(Math.min(48, columns() - 14));
+  return <Text>{`  ${endedMs === undefined ? '·' : '✔'} ${name} ${took}`}</Text>;
+}
+
+interface RunningProps {
+  readonly plan: Plan;
+  readonly progress: Progress;
+  readonly rates: Rates;
+}
+
+function Running({ plan, progress, rates }: RunningProps) {
+  const { tally, phase } = progress;
+  const totals = outcomeTexts(tally.outcomes);
+  const percent = Math.min(100, Math.floor((100 * tally.invoked) / plan.ops));
+  const bar = columns() < 72 ? '' : `${'█'.repeat(Math.floor(percent / 5)).padEnd(20, '░')}  `;
+  const followed = followedText(progress);
+  const left = leftText(runLeftMs(plan, progress)) ?? '';
+  const done = progress.faults.filter(({ stopNs }) => stopNs !== undefined).length;
+  return (
+    <Box flexDirection="column" marginTop={1}>
+      {plan.nodes.map((node) => (
+        <NodeLine key={node} node={node} plan={plan} progress={progress} rates={rates} />
+      ))}
+      <Text> </Text>
+      <Text wrap="truncate">
+        {`${columns() < 48 ? '' : '  operations'}  ${count(tally.invoked)} of ${count(plan.ops)}  ${bar}${percent} %  ${left}`}
+      </Text>
+      <Text wrap="truncate">
+        {columns() < 60 ? `  ${totals.join('  ')}` : `              ${totals.join('   ')}`}
+      </Text>
+      {[...tally.byOperation].map(([f, { latency }]) => (
+        <Text key={f} wrap="truncate">{`  ${f.padEnd(10)}  ${latencyText(latency)}`}</Text>
+      ))}
+      <Text wrap="truncate">{`  faults      ${faultsText(plan, progress, done)}`}</Text>
+      {followed !== undefined && <Text wrap="truncate">{`  so far      ${followed}`}</Text>}
+      {progress.violation !== undefined && (
+        <Box marginTop={1}>
+          <Text color="red">{folded(violationText(progress.violation))}</Text>
+        </Box>
+      )}
+      {phase !== 'working' && <Text>{`  ${PHASES[phase]}`}</Text>}
+    </Box>
+  );
+}
+
+function latencyText(latency: { percentile(p: number): number; readonly max: number }): string {
+  const at = (ns: number): string => duration(ns / 1e6).padEnd(8);
+  return `p50 ${at(latency.percentile(50))} p99 ${at(latency.percentile(99))} max ${duration(latency.max / 1e6)}`;
+}
+
+function faultsText(plan: Plan, progress: Progress, done: number): string {
+  const on = activeFaults(progress).map((record) => {
+    const leftS = Math.max(0, ((record.startNs ?? 0) + record.fault.forNs - progress.timeNs) / 1e9);
+    return `${recordText(record, plan)} ${leftS.toFixed(1)} s left`;
+  });
+  return [...(on.length === 0 ? ['none'] : on), `${done} of ${progress.faults.length} done`].join(
+    ' · ',
+  );
+}
+
+function NodeLine({ node, plan, progress, rates }: RunningProps & { readonly node: NodeName }) {
+  const status = progress.status.get(node);
+  const struck = struckBy(node, progress);
+  // Foreign systems report no state.
+  const foreign = plan.protocol === '';
+  const words = [
+    node.padEnd(4),
+    (struck ?? (foreign ? '' : stateText(status))).padEnd(12),
+    ...(foreign ? [] : ownWords(status, hasFacts(progress))),
+    `${count(rates.of(node))} op/s`.padStart(11),
+    ` ${rates.spark(node)}`,
+  ];
+  return struck === undefined ? (
+    <Text wrap="truncate">{`  ${words.join(' ')}`}</Text>
+  ) : (
+    <Text color="yellow" wrap="truncate">{`  ${words.join(' ')}`}</Text>
+  );
+}
+
+/** True: the protocol reports facts of its own. A silent node then leaves their place empty. */
+function hasFacts({ status }: Progress): boolean {
+  return [...status.values()].some((said) => said?.facts !== undefined);
+}
+
+/** What a node reports beside its state, as far as there is room: facts of its protocol, or view and lease. */
+function ownWords(status: NodeStatus | undefined, isTold: boolean): string[] {
+  if (columns() < 54) return [];
+  const wide = columns() >= 68;
+  const room = columns() >= 80 ? 32 : wide ? 24 : 10;
+  if (isTold) return [(status === undefined ? '' : factsText(status, room)).padEnd(room)];
+  const epoch = `epoch ${status?.epoch ?? '–'}`.padEnd(10);
+  return wide ? [epoch, leaseText(status).padEnd(13)] : [epoch];
+}
+
+/** The state of a node; while it copies the data, with its progress. */
+function stateText(status: NodeStatus | undefined): string {
+  const { state = 'silent', transfer } = status ?? {};
+  if (state !== 'joining' || transfer === undefined || transfer.of === 0) return state;
+  return `${state} ${Math.min(100, Math.floor((100 * transfer.keys) / transfer.of))} %`;
+}
+
+/** Names for nodes whose process a fault has stopped. */
+const TAKEN: Readonly<Partial<Record<FaultKind, string>>> = { pause: 'paused', kill: 'killed' };
+
+/** The fault that strikes a node, in a word. `cut`: it cannot reach a majority, itself included. */
+function struckBy(node: NodeName, progress: Progress): string | undefined {
+  for (const { fault, nodes, links } of activeFaults(progress)) {
+    const own = links.filter((link) => link.includes(node));
+    if (links.length === 0 && nodes.includes(node)) return TAKEN[fault.kind] ?? fault.kind;
+    if (fault.kind !== 'partition' && own.length > 0) return fault.kind;
+    const lost = new Set(own.map(([a, b]) => (a === node ? b : a))).size;
+    if (fault.kind === 'partition' && lost > (progress.status.size - 1) / 2) return 'cut';
+  }
+  return undefined;
+}
+
+function leaseText(status: NodeStatus | undefined): string {
+  if (status === undefined || status.leaseLeftUs === null) return '';
+  return status.leaseLeftUs <= 0 ? 'lease –' : `lease ${Math.round(status.leaseLeftUs / 1000)} ms`;
+}

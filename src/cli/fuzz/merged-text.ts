@@ -1,0 +1,63 @@
+/** Joined shards as text: what one process would have printed, and what is odd about the shards. */
+import { count, plural } from '../../base/figures.ts';
+import type { MergedBatch } from '../merge/merge-shards.ts';
+import { summaryOf, toothlessLines, unrecordedLines } from './batch-text.ts';
+
+/** The most parts and seeds that are named one by one. */
+const SHOWN = 5;
+
+export function mergedLines(merged: MergedBatch): string[] {
+  const { simulated, results, toothless, valid } = merged;
+  return [
+    ...(simulated === undefined ? [] : summaryOf({ ...simulated, valid })),
+    ...recordedLines(merged),
+    ...(simulated === undefined ? toothlessLines(toothless, results.length) : []),
+    ...oddLines(merged),
+  ];
+}
+
+/** The recorded runs. The last one is shown in full, unless it is valid and shards are missing. */
+function recordedLines({ results, valid, missing, lines, text }: MergedBatch): string[] {
+  const last = results.at(-1);
+  if (last?.valid === true && missing.length > 0) return [...lines];
+  if (text !== '') return [...lines.slice(0, -1), text];
+  return valid === false && last !== undefined ? unrecordedLines(last) : [];
+}
+
+/** What `--json` prints: the document of the batch, and what was joined. */
+export function mergedDocument(merged: MergedBatch): object {
+  const { valid, toothless, results, simulated, also, shards, missing, leftOut } = merged;
+  const { seeds: _, ...sums } = simulated ?? { seeds: [] };
+  return {
+    ...sums,
+    valid,
+    toothless,
+    shards: shards.map(({ file, document }) => {
+      const { part, of } = document.shard;
+      return { shard: `${part}/${of}`, file, valid: document.valid };
+    }),
+    missing,
+    leftOut,
+    also,
+    results,
+  };
+}
+
+function oddLines({ also, missing, leftOut, shards }: MergedBatch): string[] {
+  const [first] = missing;
+  const again = shards[0]?.document.shard.again ?? '';
+  const named = (names: readonly string[]): string =>
+    names.length <= SHOWN
+      ? names.join(', ')
+      : `${names.slice(0, SHOWN).join(', ')} and ${count(names.length - SHOWN)} more`;
+  return [
+    ...also.slice(0, SHOWN).map((seed) => `  also invalid ${seed.again}`),
+    ...(first === undefined
+      ? []
+      : [
+          `? unknown   ${plural(missing.length, 'shard')} missing: ${named(missing)}`,
+          `  the first    ${again} --shard ${first} --json > shard-${first.split('/')[0]}.json`,
+        ]),
+    ...leftOut.map(({ file, why }) => `  left out     ${file} ${why}`),
+  ];
+}

@@ -1,0 +1,49 @@
+/** Runs many simulated seeds and prints their progress and results. */
+import { makePlan } from '../../harness/plan/make-plan.ts';
+import { type SimulatedBatch, simulatedBatch } from '../../kv/simulate/simulated-batch.ts';
+import type { TestSetup } from '../../harness/plan/test-setup.ts';
+import { progressOf, summaryOf } from './batch-text.ts';
+import { headline } from './headline.ts';
+import type { Signals } from './signals.ts';
+
+export interface SimulatedSessionOptions {
+  /** True: the results are not printed. */
+  readonly quiet: boolean;
+  /** True: the progress is not printed. */
+  readonly silent: boolean;
+  readonly allowMissingFaults: boolean;
+  readonly logPatterns?: readonly string[] | undefined;
+  print(line: string): void;
+  note(line: string): void;
+}
+
+const EVERY_MS = 2000;
+
+/** Runs the seeds, and prints the results. */
+export async function simulateSeeds(
+  setup: TestSetup,
+  seeds: readonly number[],
+  options: SimulatedSessionOptions,
+  signals: Signals,
+): Promise<SimulatedBatch> {
+  const { quiet, silent, allowMissingFaults, logPatterns } = options;
+  const say = silent ? (): void => {} : options.note;
+  const [first = 0] = seeds;
+  const range = `seeds ${first}..${seeds.at(-1)}`;
+  say(headline(makePlan(setup.request, first, setup.context), range));
+  let saidMs = performance.now();
+  const batch = await simulatedBatch(seeds, {
+    request: setup.request,
+    allowMissingFaults,
+    logPatterns,
+    interrupt: signals.interrupt,
+    abort: signals.abort,
+    onSeed: (sofar) => {
+      if (performance.now() - saidMs < EVERY_MS) return;
+      saidMs = performance.now();
+      say(`  ${progressOf(sofar)}`);
+    },
+  });
+  if (!quiet) for (const line of summaryOf(batch)) options.print(line);
+  return batch;
+}

@@ -1,0 +1,186 @@
+import { expect, test } from 'vitest';
+import type { Results } from '../../harness/runner/results.ts';
+import { simulatedBatch } from '../../kv/simulate/simulated-batch.ts';
+import type { SimulatedSeed } from '../../kv/simulate/simulated-seed.ts';
+import { type FoundShard, mergeShards, type ShardDocument } from './merge-shards.ts';
+import type { ShardInfo } from '../../harness/plan/shard.ts';
+
+const OF = 3;
+const PER_SHARD = 4;
+
+function infoOf(part: number, more: Partial<ShardInfo> = {}): ShardInfo {
+  return {
+    part,
+    of: OF,
+    seeds: '1..12',
+    count: PER_SHARD,
+    again: 'hermes fuzz --seeds 1..12',
+    plan: 'a',
+    version: '1.0.0',
+    commit: '',
+    allowMissingFaults: false,
+    lines: [],
+    text: '',
+    ...more,
+  };
+}
+
+type Valid = SimulatedSeed['valid'];
+
+/** A simulated shard of four seeds, some of them with another verdict; `bitten` is what faults did there. */
+function simulated(
+  part: number,
+  odd: Readonly<Record<number, Valid>> = {},
+  bitten: Record<string, number> = { kill: 1 },
+  info: Partial<ShardInfo> = {},
+): FoundShard {
+  const first = 1 + (part - 1) * PER_SHARD;
+  const all = Array.from({ length: PER_SHARD }, (_, i) => first + i).map(
+    (seed) => ({ seed, valid: odd[seed] ?? true, again: `seed ${seed}` }) as SimulatedSeed,
+  );
+  const end = all.findIndex(({ valid }) => valid === false);
+  const results = end === -1 ? all : all.slice(0, end + 1);
+  const verdicts = results.map(({ valid }) => valid);
+  const sums = { operations: 10, messages: 20, steps: 30, simulatedNs: 40 };
+  const unknown = verdicts.filter((valid) => valid === 'unknown').length;
+  const toothless = Object.keys(bitten).filter((kind) => bitten[kind] === 0);
+  const valid = end !== -1 ? false : unknown > 0 || toothless.length > 0 ? 'unknown' : true;
+  return {
+    file: `${part}.json`,
+    document: {
+      shard: infoOf(part, info),
+      ...{ valid, results, bitten, toothless, interrupted: false },
+      totals: { ...sums, seeds: results.length, unknown, of: PER_SHARD, wallMs: 100, workers: 2 },
+    },
+  };
+}
+
+test('a kind of fault that had an effect in one shard alone has had one', () => {
+  const shards = [1, 2, 3].map((part) => simulated(part, {}, { kill: part === 2 ? 3 : 0 }));
+  expect(shards.map(({ document }) => document.valid)).toEqual(['unknown', true, 'unknown']);
+  expect(mergeShards(shards)).toMatchObject({
+    valid: true,
+    toothless: [],
+    missing: [],
+    leftOut: [],
+  });
+  const none = [1, 2, 3].map((part) => simulated(part, {}, { kill: 0 }));
+  expect(mergeShards(none)).toMatchObject({ valid: 'unknown', toothless: ['kill'] });
+  const allowed = [1, 2, 3].map((part) =>
+    simulated(part, {}, { kill: 0 }, { allowMissingFaults: true }),
+  );
+  expect(mergeShards(allowed)).toMatchObject({ valid: true, toothless: [] });
+});
+
+test('the first invalid seed ends the batch as it would end one process; those behind it are named', () => {
+  const merged = mergeShards([
+    simulated(3, { 9: false }),
+    simulated(2, { 6: false }),
+    simulated(1),
+  ]);
+  expect(merged.valid).toBe(false);
+  expect(merged.results.map(({ seed }) => seed)).toEqual([1, 2, 3, 4, 5, 6]);
+  expect(merged.simulated?.totals).toMatchObject({
+    seeds: 6,
+    operations: 20,
+    wallMs: 200,
+    workers: 2,
+  });
+  expect(merged.also.map(({ seed }) => seed)).toEqual([9]);
+});
+
+test('a shard that is missing or was cut short makes a pass unknown, and no failure', () => {
+  expect(mergeShards([simulated(1), simulated(3)])).toMatchObject({
+    valid: 'unknown',
+    missing: ['2/3'],
+  });
+  expect(mergeShards([simulated(3, { 10: false })])).toMatchObject({
+    valid: false,
+    missing: ['1/3', '2/3'],
+  });
+  const cut = simulated(2);
+  const { totals } = cut.document as { totals: object };
+  const short = { ...cut.document, interrupted: true, totals: { ...totals, seeds: 2 } };
+  const merged = mergeShards([
+    simulated(1),
+    { file: 'cut', document: short as ShardDocument },
+    simulated(3),
+  ]);
+  expect(merged).toMatchObject({ valid: 'unknown', missing: ['2/3'], toothless: [] });
+});
+
+test('what is there twice counts once, the worse of the two', () => {
+  const worse = { ...simulated(2, { 5: 'unknown' }), file: 'again.json' };
+  const merged = mergeShards([simulated(1), simulated(2), worse, simulated(3)]);
+  expect(merged.valid).toBe('unknown');
+  expect(merged.simulated?.totals.seeds).toBe(12);
+  expect(merged.leftOut).toEqual([
+    { file: '2.json', why: 'is shard 2/3 once more: again.json counts' },
+  ]);
+});
+
+test.each([
+  [{ version: '2.0.0' }, 'comes from hermes 2.0.0, the others from hermes 1.0.0'],
+  [{ commit: '0123456789' }, 'comes from hermes 1.0.0 (0123456), the others from hermes 1.0.0'],
+  [{ seeds: '1..99' }, 'is of the seeds 1..99, not 1..12'],
+  [{ of: 4 }, 'is one of 4 shards, not of 3'],
+  [{ plan: 'b' }, 'has another plan by the same flags'],
+  [{ plan: 'b', again: 'hermes fuzz --keys 2' }, 'has another plan: hermes fuzz --keys 2'],
+])('a shard of another batch is left out, and named: %j', (info, why) => {
+  const merged = mergeShards([simulated(2, {}, {}, info), simulated(1), simulated(3)]);
+  expect(merged).toMatchObject({ valid: 'unknown', missing: ['2/3'] });
+  expect(merged.leftOut).toMatchObject([{ file: '2.json', why: expect.stringContaining(why) }]);
+});
+
+/** A real shard: runs by their verdicts; `bitten`: had the kill an effect in them? */
+function real(part: number, verdicts: readonly Valid[], bitten = true): FoundShard {
+  const results = verdicts.map((valid, i) => ({
+    seed: 1 + (part - 1) * PER_SHARD + i,
+    valid,
+    interrupted: false,
+    faults: [{ kind: 'kill', bitten }],
+  })) as unknown as Results[];
+  const lines = results.map(({ seed }) => `line ${seed}`);
+  const shard = infoOf(part, { lines, text: `text ${results.at(-1)?.seed}` });
+  return { file: `${part}.json`, document: { shard, valid: verdicts.at(-1) ?? true, results } };
+}
+
+test('real runs: each in a line, the one that ends the batch in full', () => {
+  const good = [true, true, true, true];
+  const valid = mergeShards([real(1, good, false), real(2, good), real(3, good, false)]);
+  expect(valid).toMatchObject({ valid: true, toothless: [], text: 'text 12' });
+  expect(valid.lines).toHaveLength(12);
+  const merged = mergeShards([real(1, good), real(2, [true, 'unknown']), real(3, good)]);
+  expect(merged).toMatchObject({ valid: 'unknown', text: 'text 6', missing: [] });
+  expect(merged.lines.at(-1)).toBe('line 6');
+  const worse = mergeShards([real(1, good), real(2, [true, 'unknown']), real(3, [false])]);
+  expect(worse).toMatchObject({ valid: false, text: 'text 9' });
+  const toothless = [1, 2, 3].map((part) => real(part, good, false));
+  expect(mergeShards(toothless)).toMatchObject({ valid: 'unknown', toothless: ['kill'] });
+});
+
+test('joined shards are the batch that one process runs', { timeout: 240_000 }, async () => {
+  const request = { runtime: 'sim', nodes: 3, ops: 40, timeLimitS: 2, nemesis: ['kill,pause'] };
+  const { signal } = new AbortController();
+  const options = {
+    request,
+    allowMissingFaults: false,
+    workers: 1,
+    interrupt: signal,
+    abort: signal,
+  };
+  const whole = Array.from({ length: OF * PER_SHARD }, (_, i) => 1 + i);
+  const one = await simulatedBatch(whole, options);
+  const shards: FoundShard[] = [];
+  for (let part = OF; part >= 1; part--) {
+    const own = whole.slice((part - 1) * PER_SHARD, part * PER_SHARD);
+    const { seeds, ...sums } = await simulatedBatch(own, options);
+    shards.push({ file: `${part}`, document: { shard: infoOf(part), ...sums, results: seeds } });
+  }
+  const { simulated: joined } = mergeShards(shards);
+  const timeless = (batch: typeof joined) => ({
+    ...batch,
+    totals: { ...batch?.totals, wallMs: 0, workers: 0 },
+  });
+  expect(timeless(joined)).toEqual(timeless(one));
+});

@@ -1,0 +1,202 @@
+/**
+ * Joins what the shards of a batch printed into what one process would have said of all its seeds. Pure. The joined
+ * verdict is not just the worst of theirs: a kind of fault counts if it had an effect in any shard.
+ */
+import { count } from '../../base/figures.ts';
+import type { Verdict } from '../../checkers/verdict.ts';
+import { judgeRuns } from '../../harness/runner/fuzz-batch.ts';
+import type { Results } from '../../harness/runner/results.ts';
+import type { SimulatedBatch } from '../../kv/simulate/simulated-batch.ts';
+import { SimulatedSums } from '../../kv/simulate/simulated-sums.ts';
+import type { SimulatedSeed } from '../../kv/simulate/simulated-seed.ts';
+import type { ShardInfo } from '../../harness/plan/shard.ts';
+
+/** What `hermes fuzz --shard 2/6 --json` prints, of real runs or of simulated ones. */
+export type ShardDocument = RunsShard | SimulatedShard;
+
+interface RunsShard {
+  readonly shard: ShardInfo;
+  readonly valid: Verdict['valid'];
+  readonly results: readonly Results[];
+  readonly totals?: undefined;
+}
+
+interface SimulatedShard extends Omit<SimulatedBatch, 'seeds'> {
+  readonly shard: ShardInfo;
+  readonly results: readonly SimulatedSeed[];
+}
+
+/** A document, and where it was found. */
+export interface FoundShard {
+  readonly file: string;
+  readonly document: ShardDocument;
+}
+
+export interface LeftOut {
+  readonly file: string;
+  /** What is wrong with it, to be read after its name. */
+  readonly why: string;
+}
+
+export interface MergedBatch {
+  readonly valid: Verdict['valid'];
+  readonly toothless: readonly string[];
+  /** In the order of the seeds, as far as one process would have come. */
+  readonly results: readonly (SimulatedSeed | Results)[];
+  /** Of simulated shards: the sums. */
+  readonly simulated: SimulatedBatch | undefined;
+  /** Invalid seeds after the one that ends the batch. */
+  readonly also: readonly (SimulatedSeed | Results)[];
+  /** A line for each recorded run. `text` has the last one in full; empty: there is none. */
+  readonly lines: readonly string[];
+  readonly text: string;
+  /** The shards that were joined. */
+  readonly shards: readonly FoundShard[];
+  /** Parts of which not all seeds were run: `3/6`. */
+  readonly missing: readonly string[];
+  readonly leftOut: readonly LeftOut[];
+}
+
+/**
+ * `found` is not empty; `unread` are files that hold no shard. If the shards come from several batches, the batch
+ * with the most shards counts.
+ */
+export function mergeShards(
+  found: readonly FoundShard[],
+  unread: readonly LeftOut[] = [],
+): MergedBatch {
+  const { own, foreign } = ownAndForeign(found);
+  const { parts, doubled } = onceEach(own);
+  const missing = missingOf(parts);
+  const end = endOf(parts);
+  const counted = parts.slice(0, end + 1);
+  const { allowMissingFaults } = sharedBy(parts);
+  const asked = !allowMissingFaults && missing.length === 0;
+  const simulated = joinSimulated(counted, asked);
+  const runs = counted.flatMap(({ document }) => (isSimulated(document) ? [] : document.results));
+  const { valid, toothless } = simulated ?? judgeRuns(runs, asked);
+  const behind = parts
+    .slice(end + 1)
+    .flatMap<SimulatedSeed | Results>(({ document }) => document.results);
+  const words = counted.map(({ document }) => document.shard);
+  return {
+    valid: valid === true && missing.length > 0 ? 'unknown' : valid,
+    toothless,
+    results: simulated?.seeds ?? runs,
+    simulated,
+    also: behind.filter((seed) => seed.valid === false),
+    lines: words.flatMap(({ lines }) => lines),
+    text: words.at(-1)?.text ?? '',
+    shards: parts,
+    missing,
+    leftOut: [...unread, ...foreign, ...doubled],
+  };
+}
+
+function isSimulated(document: ShardDocument): document is SimulatedShard {
+  return document.totals !== undefined;
+}
+
+function sharedBy(parts: readonly FoundShard[]): ShardInfo {
+  return (parts[0] as FoundShard).document.shard;
+}
+
+/** Equal for all shards of one batch. */
+function batchOf({ document: { shard } }: FoundShard): string {
+  const { of, seeds, plan, version, commit, allowMissingFaults } = shard;
+  return JSON.stringify([of, seeds, plan, version, commit, allowMissingFaults]);
+}
+
+function ownAndForeign(found: readonly FoundShard[]): { own: FoundShard[]; foreign: LeftOut[] } {
+  const batches = Map.groupBy(found, batchOf);
+  const own = [...batches.values()].reduce((most, next) =>
+    next.length > most.length ? next : most,
+  );
+  const shared = sharedBy(own);
+  const foreign = found
+    .filter((each) => !own.includes(each))
+    .map(({ file, document }) => ({ file, why: difference(document.shard, shared) }));
+  return { own, foreign };
+}
+
+function difference(its: ShardInfo, ours: ShardInfo): string {
+  const build = ({ version, commit }: ShardInfo): string =>
+    `hermes ${version}${commit === '' ? '' : ` (${commit.slice(0, 7)})`}`;
+  if (build(its) !== build(ours)) return `comes from ${build(its)}, the others from ${build(ours)}`;
+  if (its.seeds !== ours.seeds) return `is of the seeds ${its.seeds}, not ${ours.seeds}`;
+  if (its.of !== ours.of) return `is one of ${count(its.of)} shards, not of ${count(ours.of)}`;
+  return its.again === ours.again
+    ? 'has another plan by the same flags: its machine can do other faults, or its files differ'
+    : `has another plan: ${its.again}`;
+}
+
+/** The shards in the order of their seeds. If a shard is there twice, the one with the worse result counts. */
+function onceEach(own: readonly FoundShard[]): { parts: FoundShard[]; doubled: LeftOut[] } {
+  const rank = ({ document }: FoundShard): number =>
+    document.valid === false ? 0 : isWhole(document) ? (document.valid === true ? 2 : 1) : 3;
+  const byPart = Map.groupBy(own, ({ document }) => document.shard.part);
+  const ranked = [...byPart]
+    .toSorted(([a], [b]) => a - b)
+    .map(([, same]) => same.toSorted((a, b) => rank(a) - rank(b)));
+  return {
+    parts: ranked.flatMap(([first]) => first ?? []),
+    doubled: ranked.flatMap(([first, ...more]) =>
+      more.map(({ file, document: { shard } }) => ({
+        file,
+        why: `is shard ${shard.part}/${shard.of} once more: ${first?.file} counts`,
+      })),
+    ),
+  };
+}
+
+/** True: all seeds of the shard were run, or there was a reason to end before. */
+function isWhole(document: ShardDocument): boolean {
+  const { shard, results, valid } = document;
+  if (isSimulated(document)) return valid === false || document.totals.seeds === shard.count;
+  return valid === false || results.length === shard.count || endsBatch(document);
+}
+
+/** A real run without a verdict ends its batch; a simulated one does not. */
+function endsBatch(document: ShardDocument): boolean {
+  return !isSimulated(document) && document.results.some(({ valid }) => valid !== true);
+}
+
+function missingOf(parts: readonly FoundShard[]): string[] {
+  const { of } = sharedBy(parts);
+  const whole = new Set(
+    parts.flatMap(({ document }) => (isWhole(document) ? document.shard.part : [])),
+  );
+  const all = Array.from({ length: of }, (_, i) => i + 1);
+  return all.filter((part) => !whole.has(part)).map((part) => `${part}/${of}`);
+}
+
+/** The shard in which one process would have ended: the first that is invalid, else the last. */
+function endOf(parts: readonly FoundShard[]): number {
+  const documents = parts.map(({ document }) => document);
+  const invalid = documents.findIndex(({ valid }) => valid === false);
+  const ended = invalid === -1 ? documents.findIndex(endsBatch) : invalid;
+  return ended === -1 ? parts.length - 1 : ended;
+}
+
+function joinSimulated(parts: readonly FoundShard[], asked: boolean): SimulatedBatch | undefined {
+  const sums = new SimulatedSums();
+  const batches = parts.map(({ document }) => document).filter(isSimulated);
+  if (batches.length === 0) return undefined;
+  for (const { results, totals, bitten } of batches)
+    sums.takeAll({ seeds: results, totals, bitten });
+  const wallMs = batches.reduce((sum, { totals }) => sum + totals.wallMs, 0);
+  const coreMs = batches.reduce((sum, { totals }) => sum + totals.wallMs * totals.workers, 0);
+  return {
+    ...sums.judge(asked),
+    seeds: sums.kept,
+    bitten: sums.bitten,
+    interrupted: batches.some(({ interrupted }) => interrupted),
+    totals: {
+      ...sums.totals,
+      of: batches.reduce((sum, { totals }) => sum + totals.of, 0),
+      // As if one machine had run all shards, one after the other.
+      wallMs,
+      workers: Math.round(coreMs / Math.max(1, wallMs)),
+    },
+  };
+}

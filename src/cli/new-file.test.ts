@@ -1,0 +1,41 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { testFolder } from '../history/folder.case.ts';
+import { fuzz } from '../harness/runner/fuzz.ts';
+import { writeNewFile } from './new-file.ts';
+
+const dir = testFolder();
+
+test('a new workload runs as it stands, and every operation of it can be judged', async () => {
+  const { file, uses } = await writeNewFile('workload', join(dir, 'tests/bank'));
+  expect(file).toBe(join(dir, 'tests/bank.ts'));
+  expect(uses).toEqual([`hermes fuzz --workload ${file}`]);
+  expect(readFileSync(file, 'utf8')).toContain("import type { Workload } from 'hermes';");
+  const { verdict } = await fuzz({
+    ...{ workload: file, runtime: 'sim', nodes: 3, ops: 300, nemesis: ['none'] },
+    ...{ seed: 1, store: dir },
+  });
+  expect(verdict).toMatchObject({ valid: true });
+});
+
+test('a new target is a system that runs as it stands', async () => {
+  const { file } = await writeNewFile('target', join(dir, 'store'));
+  expect(readFileSync(file, 'utf8')).toContain(
+    "import type { NodeInfo, Responses, Target } from 'hermes';",
+  );
+  const { verdict } = await fuzz({
+    ...{ system: file, runtime: 'process', workload: 'register', ops: 200, nemesis: ['pause:all'] },
+    ...{ seed: 1, store: dir },
+  });
+  expect(verdict).toMatchObject({ valid: true });
+});
+
+test('no file is written over, and what is unknown is refused', async () => {
+  const name = join(dir, 'mine.ts');
+  await writeNewFile('workload', name);
+  await expect(writeNewFile('workload', name)).rejects.toThrow('is there already');
+  await expect(writeNewFile('worklod', name)).rejects.toMatchObject({
+    hint: expect.stringContaining('Did you mean workload? '),
+  });
+});

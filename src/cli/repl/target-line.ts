@@ -1,0 +1,80 @@
+/** The prompt for a system of others: the target's own client is asked, and its answers become replies. */
+import { outcomeOfAnswer, outcomeOfThrown } from '../../base/answer.ts';
+import type { Op, Outcome, Value } from '../../base/operation.ts';
+import type { Client, NodeInfo, Target } from '../../harness/target.ts';
+import type { Reply } from '../../harness/wire/resp.ts';
+import type { Line } from './session.ts';
+
+const WITHIN_MS = 2_000;
+
+export async function openTargetLine(target: Target, node: NodeInfo): Promise<Line> {
+  const client = await target.connect(node, AbortSignal.timeout(WITHIN_MS));
+  return {
+    closed: client.closed ?? new Promise(() => {}),
+    close: () => void client.close().catch(() => {}),
+    async request(args) {
+      const words = args.map((each) => Buffer.from(each as Uint8Array).toString());
+      // The prompt itself asks for this.
+      if (words[0] === 'HERMES' && words[1] === 'STATUS') return bulk('{"state":"serving"}');
+      const op = operationOf(words);
+      if (op !== undefined && target.operations.includes(op.f))
+        return replyOf(op, await ask(client, op));
+      const does = target.operations.filter((f) => f in FORMS).map((f) => FORMS[f]);
+      return failed(`${target.name} has no such operation here. It has: ${does.join(', ')}`);
+    },
+  };
+}
+
+/** Operations that the user can ask for, and how. */
+const FORMS: Readonly<Record<string, string>> = {
+  read: 'read KEY',
+  write: 'write KEY VALUE',
+  cas: 'cas KEY OLD NEW',
+  add: 'incrby KEY N',
+  append: 'append KEY VALUE',
+};
+
+/** The operation that a line asks for. Keys and values are whole numbers. Undefined: it asks for something else. */
+function operationOf([command = '', ...rest]: readonly string[]): Op | undefined {
+  const numbers = rest.map((word) => (/^-?\d+$/.test(word) ? Number(word) : Number.NaN));
+  const [key = Number.NaN, value = Number.NaN] = numbers;
+  const name = command.toUpperCase();
+  if (name === 'GET') return Number.isNaN(key) ? undefined : { f: 'read', key, value: null };
+  if (Number.isNaN(key + value)) return undefined;
+  if (name === 'INCRBY') return { f: 'add', key, value };
+  if (name === 'APPEND') return { f: 'append', key, value };
+  if (name !== 'SET') return undefined;
+  if (rest[2] === 'NX') return { f: 'cas', key, value: [null, value] };
+  if (rest[2] === 'IFEQ') return { f: 'cas', key, value: [numbers[3] ?? null, value] };
+  return { f: 'write', key, value };
+}
+
+function ask(client: Client, op: Op): Promise<Outcome> {
+  return client.invoke(op, AbortSignal.timeout(WITHIN_MS)).then(
+    (answer) => outcomeOfAnswer(op, answer),
+    (error: unknown) => outcomeOfThrown(op, error),
+  );
+}
+
+function replyOf({ f, value }: Op, outcome: Outcome): Reply {
+  if (outcome.type === 'info') return failed(`${outcome.error}; nobody knows whether it happened`);
+  if (outcome.type === 'fail') return failed(outcome.error);
+  if (f === 'read') return valueReply(outcome.value);
+  // The prompt expects the former value.
+  if (f === 'cas') return valueReply((value as readonly Value[])[0] ?? null);
+  return outcome.result === undefined ? { type: 'simple', text: 'OK' } : valueReply(outcome.result);
+}
+
+function valueReply(value: Value): Reply {
+  if (value === null) return { type: 'null' };
+  if (Array.isArray(value)) return { type: 'array', items: value.map(valueReply) };
+  return bulk(typeof value === 'string' ? value : JSON.stringify(value));
+}
+
+function bulk(text: string): Reply {
+  return { type: 'bulk', value: Buffer.from(text) };
+}
+
+function failed(message: string): Reply {
+  return { type: 'error', code: 'ERR', message };
+}

@@ -1,0 +1,150 @@
+/**
+ * Shrinks plans on real clusters, where a failing plan does not fail every time. How often the plans so far failed
+ * decides how many runs a smaller one gets before it counts as harmless.
+ */
+import { cp, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Verdict } from '../../checkers/verdict.ts';
+import type { RunFolder } from '../../history/store.ts';
+import { diagramRun } from '../../kv/replay/diagram-run.ts';
+import { type FuzzResult, fuzzRun } from '../../harness/runner/fuzz-run.ts';
+import type { Plan } from '../../harness/plan/plan.ts';
+import { readRun } from '../../harness/runner/read-run.ts';
+import { setupOf } from '../../harness/runner/setup-of.ts';
+import type { Stops } from '../../harness/runner/stops.ts';
+import { type ExplicitPlan, explicit } from '../../harness/shrink/shrink-plan.ts';
+import type { Shown, Trial } from '../../harness/shrink/shrink-trial.ts';
+
+export interface RealTrialOptions extends Stops {
+  readonly system: string | undefined;
+  /** How often a plan is run before it counts as harmless, as long as little is known of how often it fails. */
+  readonly tries: number;
+  readonly over: () => boolean;
+  /** Further time in which the smallest plan is run to count how often it fails, ms. */
+  readonly countForMs: number;
+}
+
+/** Accepted probability that a plan which fails as often as those before it is taken for harmless. */
+const MISSED = 0.1;
+/** Runs of the smallest plan in all, to tell how often it fails. */
+const COUNTED = 10;
+/** The first plan gets this many times the usual runs: without its failure there is nothing to shrink. */
+const FIRST = 3;
+
+export class RealTrial implements Trial {
+  tries = 0;
+  readonly #anomaly: string;
+  readonly #into: RunFolder;
+  readonly #o: RealTrialOptions;
+  /** Plans that were run as often as they should and never failed. */
+  readonly #harmless = new Set<string>();
+  /** The last run that failed, and how often its plan failed in how many runs. */
+  #failed: { readonly dir: string; failures: number; tries: number } | undefined;
+  /** Failures and runs of all plans that failed. */
+  #failures = 0;
+  #runs = 0;
+
+  constructor(anomaly: string, into: RunFolder, options: RealTrialOptions) {
+    this.#anomaly = anomaly;
+    this.#into = into;
+    this.#o = options;
+  }
+
+  async attempt(plan: ExplicitPlan): Promise<ExplicitPlan | undefined> {
+    // Without operations clients see nothing wrong.
+    if (plan.operations.length === 0 && !INSIDE.has(this.#anomaly)) return undefined;
+    const text = JSON.stringify(plan);
+    if (this.#harmless.has(text)) return undefined;
+    const most =
+      this.#failed === undefined
+        ? this.#o.tries * FIRST
+        : triesFor(this.#failures, this.#runs, this.#o.tries);
+    for (let tries = 1; tries <= most && !this.#o.over(); tries++) {
+      // Not several clusters at a time: they would slow each other down.
+      const failed = await this.#try(plan);
+      if (failed === undefined) continue;
+      this.#failed = { dir: failed.folder.dir, failures: 1, tries };
+      this.#failures++;
+      this.#runs += tries;
+      return plan;
+    }
+    this.#harmless.add(text);
+    return undefined;
+  }
+
+  /** For clients whose operations depend on earlier answers: other operations of another run may fail again. */
+  async again(plan: Plan): Promise<ExplicitPlan | undefined> {
+    for (let i = 1; i <= this.#o.tries && !this.#o.over(); i++) {
+      const failed = await this.#try(plan);
+      const candidate = failed && explicit(plan, failed.history.events);
+      const found = candidate && (await this.attempt(candidate));
+      if (found !== undefined) return found;
+    }
+    return undefined;
+  }
+
+  async show(plan: ExplicitPlan, into: RunFolder): Promise<Shown> {
+    const failed = this.#failed;
+    if (failed === undefined) throw new Error('nothing is shown that has not failed');
+    const { interrupt, countForMs } = this.#o;
+    const endMs = performance.now() + countForMs;
+    while (failed.tries < COUNTED && !interrupt.aborted && performance.now() < endMs) {
+      if ((await this.#try(plan)) !== undefined) failed.failures++;
+      failed.tries++;
+    }
+    await cp(failed.dir, into.dir, { recursive: true });
+    await rm(join(into.dir, 'tries'), { recursive: true, force: true });
+    const { results } = await readRun(into.dir, into.dir);
+    const why = results?.anomalies[0]?.why ?? '';
+    const svg = join(into.dir, 'diagram.svg');
+    const drawn = await diagramRun({ run: into.dir, store: into.dir, svg });
+    const text = join(into.dir, 'diagram.txt');
+    await writeFile(text, `${drawn.text}\n${why}\n`);
+    return {
+      reproduction: { failures: failed.failures, tries: failed.tries },
+      steps: null,
+      why,
+      diagram: drawn.text,
+      files: { plan: into.plan, history: into.history, text, svg },
+    };
+  }
+
+  /** Runs the plan once; undefined: it does not fail as it should. */
+  async #try(plan: Plan): Promise<FuzzResult | undefined> {
+    this.tries++;
+    const { system, interrupt, abort } = this.#o;
+    const options = {
+      plan,
+      store: join(this.#into.dir, 'tries'),
+      keep: 'never',
+      allowMissingFaults: true,
+      check: { timeLimitS: 60, memoryMb: undefined },
+      trace: 'if possible',
+      interrupt,
+      abort,
+    } as const;
+    const result = await fuzzRun(await setupOf(plan, system), plan.seed, options, {});
+    if (isLike(result.verdict, this.#anomaly)) return result;
+    await rm(result.folder.dir, { recursive: true, force: true });
+    return undefined;
+  }
+}
+
+/**
+ * How often to run a plan, so that one that fails as often as those before it (`failures` in `runs` runs) is hardly
+ * ever missed. Has an upper limit.
+ */
+export function triesFor(failures: number, runs: number, usual: number): number {
+  const rate = (failures + 1) / (runs + 2);
+  return Math.min(Math.ceil(Math.log(MISSED) / Math.log(1 - rate)), usual * FIRST);
+}
+
+/** Anomalies that are not about what clients saw. Each type is a failure of its own. */
+const INSIDE: ReadonlySet<string> = new Set(['crash', 'stuck', 'invariant', 'log-pattern']);
+
+/** True: it failed in the same way. What clients see counts as one kind: timing decides which anomaly shows. */
+export function isLike(verdict: Verdict, anomaly: string): boolean {
+  if (verdict.valid !== false) return false;
+  const kind = (type: string): string => (INSIDE.has(type) ? type : 'seen');
+  return verdict.anomalies.some(({ type }) => kind(type) === kind(anomaly));
+}

@@ -1,0 +1,170 @@
+/**
+ * `hermes shrink RUN`: finds the smallest plan that still fails as the run did, how often it fails, and draws a
+ * message diagram of what goes wrong. A simulated plan fails every time, so it is shrunk until nothing more can go,
+ * and then step by step. A plan on a real cluster fails sometimes, so each candidate is run several times.
+ */
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { UserError } from '../../base/user-error.ts';
+import type { HistoryEvent } from '../../history/event.ts';
+import { makeFolder } from '../../history/make-folder.ts';
+import type { Anomaly } from '../../checkers/verdict.ts';
+import { readHistory } from '../../history/read.ts';
+import { runFolder } from '../../history/store.ts';
+import { writeWhole } from '../../history/write-whole.ts';
+import { Attempts } from '../../harness/runner/attempts.ts';
+import { readRun } from '../../harness/runner/read-run.ts';
+import { evidenceOf } from '../../harness/runner/results.ts';
+import {
+  type ExplicitPlan,
+  explicit,
+  onlyKeys,
+  onlyThese,
+  type PlanSize,
+  shrinkPlan,
+  sizeOf,
+  until,
+} from '../../harness/shrink/shrink-plan.ts';
+import { RealTrial } from './shrink-real.ts';
+import { SimulatedTrial } from '../../kv/shrink/shrink-simulated.ts';
+import type { ShrinkResult, Shown, Trial } from '../../harness/shrink/shrink-trial.ts';
+import { simulatePlan } from '../../kv/simulate/simulate-plan.ts';
+import type { Stops } from '../../harness/runner/stops.ts';
+
+export interface ShrinkRequest extends Stops {
+  /** As `locate` takes it. */
+  readonly run: string | undefined;
+  readonly store: string;
+  readonly system: string | undefined;
+  /** Real clusters: how often a candidate is run before it counts as harmless. */
+  readonly tries: number;
+  readonly timeLimitS: number;
+  /** A line of progress. */
+  readonly note: (line: string) => void;
+}
+
+/** Share of the time that is added for counting how often the smallest plan fails. */
+const COUNTING = 0.5;
+
+/** Throws a `UserError` where there is nothing to shrink, or the run does not fail again. */
+export async function shrinkRun(request: ShrinkRequest): Promise<ShrinkResult> {
+  const { folder, plan, results } = await readRun(request.run, request.store);
+  const found = results?.valid === false ? mainAnomaly(results.anomalies) : undefined;
+  if (found === undefined)
+    throw new UserError(
+      `${folder.dir} is not known to be invalid: there is nothing to shrink.`,
+      'hermes check judges it; hermes fuzz --bug read-while-invalid makes a run that is.',
+    );
+  const { history } = await readHistory(folder.history);
+  const first = explicit(plan, history.events);
+  const into = runFolder(join(folder.dir, 'shrunk'));
+  await rm(into.dir, { recursive: true, force: true });
+  makeFolder(into.dir);
+  const endMs = performance.now() + request.timeLimitS * 1000;
+  const over = (): boolean => request.interrupt.aborted || performance.now() > endMs;
+  const simulated = plan.sim !== undefined;
+  const anomaly = simulated ? await clientsAnomaly(first, found, request.abort) : found;
+  const trial: Trial = simulated
+    ? new SimulatedTrial(anomaly, request.abort)
+    : new RealTrial(anomaly, into, {
+        ...request,
+        over,
+        countForMs: request.timeLimitS * 1000 * COUNTING,
+      });
+  const start = (await trial.attempt(first)) ?? (await trial.again?.(plan));
+  if (start === undefined) {
+    await rm(into.dir, { recursive: true, force: true });
+    throw new UserError(
+      `the plan of ${folder.dir} did not show "${anomaly}" again in ${trial.tries} tries.`,
+      'Try more often: --tries 20.',
+    );
+  }
+  const attempts = new Attempts();
+  const best = await shrinkPlan(start, {
+    attempt: (candidate) => attempts.try('leaving out more', () => trial.attempt(candidate)),
+    hints: simulated
+      ? hintsOf(results?.evidence ?? [])
+      : realHintsOf(results?.anomalies ?? [], history.events, found),
+    onTry: progressOf(request, trial),
+    // The smallest so far is kept whatever breaks.
+    over: () => attempts.failed.length > 0 || over(),
+  });
+  request.abort.throwIfAborted();
+  const shown = await attempts.try('drawing it', () => trial.show(best, into, attempts));
+  await attempts.try(`writing ${into.plan}`, () =>
+    writeWhole(into.plan, [`${JSON.stringify(best, null, 2)}\n`]),
+  );
+  return {
+    run: folder.dir,
+    anomaly,
+    before: sizeOf(first),
+    after: sizeOf(best),
+    tries: trial.tries,
+    ...(shown ?? NOTHING_SHOWN),
+    notes: attempts.failed,
+  };
+}
+
+const NOTHING_SHOWN: Shown = {
+  reproduction: { failures: 1, tries: 1 },
+  steps: null,
+  why: '',
+  files: {},
+  diagram: '',
+};
+
+/** On a real cluster a run takes long, so the first hint keeps only the operations of one anomaly. */
+function realHintsOf(
+  anomalies: readonly Anomaly[],
+  events: readonly HistoryEvent[],
+  found: string,
+): ((plan: ExplicitPlan) => ExplicitPlan)[] {
+  const evidence = evidenceOf(anomalies.filter(({ type }) => type === found).slice(0, 1), events);
+  return [onlyThese(evidence), ...hintsOf(evidence)];
+}
+
+/** Hints from the evidence: the key that is wrong, and when that was seen. */
+function hintsOf(evidence: readonly HistoryEvent[]): ((plan: ExplicitPlan) => ExplicitPlan)[] {
+  if (evidence.length === 0) return [];
+  const keys = new Set(evidence.map(({ key }) => key as number));
+  return [until(Math.max(...evidence.map(({ time }) => time))), onlyKeys(keys)];
+}
+
+/** The anomaly to look for: with invariants off the run goes on, and clients may see what broke inside. */
+async function clientsAnomaly(
+  plan: ExplicitPlan,
+  found: string,
+  signal: AbortSignal,
+): Promise<string> {
+  if (found !== 'invariant') return found;
+  const { verdict } = await simulatePlan(plan, { invariants: 0, signal });
+  return verdict.valid === false ? (mainAnomaly(verdict.anomalies) ?? found) : found;
+}
+
+/** The anomaly that tells most: what clients saw rather than an invariant that broke inside. */
+function mainAnomaly(anomalies: readonly { readonly type: string }[]): string | undefined {
+  const types = anomalies.map(({ type }) => type);
+  return types.find((type) => type !== 'invariant') ?? types[0];
+}
+
+function progressOf(
+  { note }: ShrinkRequest,
+  trial: { readonly tries: number },
+): (best: ExplicitPlan, smaller: boolean) => void {
+  let last = '';
+  return (best, smaller) => {
+    const text = sizeText(sizeOf(best));
+    const isNews = smaller && text !== last;
+    last = text;
+    // Simulated runs are quick: only progress is worth a line.
+    if (isNews || best.sim === undefined)
+      note(`  after ${trial.tries} tries: ${isNews ? '' : 'still '}${text}`);
+  };
+}
+
+/** `2 faults, 5 operations, 1 key, 2 clients, 3 nodes`. */
+export function sizeText(size: PlanSize): string {
+  return Object.entries(size)
+    .map(([names, n]: [string, number]) => `${n} ${n === 1 ? names.slice(0, -1) : names}`)
+    .join(', ');
+}

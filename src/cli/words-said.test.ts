@@ -1,0 +1,137 @@
+/** Whatever word of the field a run or a check prints, `hermes help` knows it. */
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect, test } from 'vitest';
+import { wordOf } from '../base/words.ts';
+import { checkHistory } from '../checkers/check.ts';
+import { SEVERITY } from '../checkers/elle/judge.ts';
+import { FAULT_KINDS } from '../harness/nemesis/fault.ts';
+import { testFolder } from '../history/folder.case.ts';
+import { parseHistory } from '../history/read.ts';
+import { hermes } from '../kv/protocols/hermes/hermes.ts';
+import { reportText } from '../report/check-report.ts';
+import { checkArgument } from '../checkers/analyze/check-argument.ts';
+import { runText } from '../report/run-text.ts';
+import { verdictText } from '../report/verdict-text.ts';
+import { fuzzRun } from '../harness/runner/fuzz-run.ts';
+import type { PlanRequest } from '../harness/plan/plan-request.ts';
+import { prepareTest } from '../harness/plan/test-setup.ts';
+import { plainView } from './fuzz/plain-view.ts';
+
+const store = testFolder();
+
+/** Words that everybody knows. A new word of output goes into the table of words, or here if it needs no help. */
+const PLAIN = new Set(
+  `
+  acknowledged after failed client told happen happened agrees all already an and anomalies answer any apart appended are at
+  attempted be been before began between bounds broke but by can changes check checked checker
+  clients come counter did does done down duplicates each earlier elements end ended event events every
+  everything explains for forbids found from fuzz had have help hermes hold i8 in into is it its
+  key keys last later left lie live longest max more ms near never no node nodes not nothing
+  outcomes observations of older on one only operation operations or order out played protocol proved put
+  read reads recovered refuted replicas rests returned rule run same saw second seen serial show
+  still suffice suffices tells than that the their them then there this through to two value
+  values verified was were what when which whole with within worst would nobody ever wrote write
+  `
+    .trim()
+    .split(/\s+/),
+);
+
+/** `hermes bugs` explains them. */
+const BUGS = new Set(hermes.bugs.map(({ name }) => name));
+
+/** Words that stand in a text, without lines to paste, files, and names that somebody gave. */
+function unexplained(text: string): string[] {
+  const prose = text
+    .replaceAll(/^ +(again|smaller|words|files?|errors|see it fail) .*(\n {10,}.*)*/gm, '')
+    .replaceAll(/\b([nkT]\d+|[a-z])\b/g, '');
+  const words = new Set(prose.match(/[A-Za-z][A-Za-z0-9]*(?:[-’'][A-Za-z0-9]+)*/g));
+  return [...words].filter(
+    (word) =>
+      !PLAIN.has(word.toLowerCase()) &&
+      !BUGS.has(word) &&
+      [word, word.replace(/s$/, '')].every((w) => wordOf(w) === undefined),
+  );
+}
+
+/** Everything that `hermes fuzz` prints of a simulated run. */
+async function fuzzed(request: PlanRequest): Promise<string> {
+  const setup = await prepareTest({
+    runtime: 'sim',
+    nodes: 3,
+    ops: 60,
+    keys: 2,
+    nemesis: ['none'],
+    ...request,
+  });
+  const lines: string[] = [];
+  const view = plainView((line) => lines.push(line));
+  const options = {
+    store,
+    keep: 'never',
+    allowMissingFaults: false,
+    check: { timeLimitS: undefined, memoryMb: undefined },
+    interrupt: new AbortController().signal,
+    abort: new AbortController().signal,
+  } as const;
+  const result = await fuzzRun(setup, 3, options, view);
+  view.close();
+  return [...lines, runText(result, true)].join('\n');
+}
+
+test.each<PlanRequest>([
+  { nemesis: ['partition', 'kill', 'messages'], ops: 300 },
+  { bugs: ['read-while-invalid'], nemesis: ['partition'] },
+  { workload: 'list-append' },
+  { workload: 'rw-register' },
+  { workload: 'set' },
+  { workload: 'counter' },
+  { workload: 'session' },
+  { workload: 'mutex' },
+  { workload: 'unique-ids' },
+])('of a run with %o', async (request) => {
+  const words = unexplained(await fuzzed(request));
+  expect(words).toEqual([]);
+});
+
+test('of a check', async () => {
+  const examples = fileURLToPath(new URL('../../histories/examples/', import.meta.url));
+  for (const name of ['read-while-invalid', 'valid', 'reject-overtaken']) {
+    const options = { store, model: undefined, request: {}, limits: LIMITS };
+    const report = await checkArgument(join(examples, `${name}.jsonl`), options);
+    expect(unexplained(reportText(report, false)), name).toEqual([]);
+  }
+});
+
+const LIMITS = { timeLimitS: undefined, memoryMb: undefined };
+
+test('of transactions', () => {
+  const event = (process: number, type: string, value: unknown): string =>
+    JSON.stringify({ process, type, f: 'txn', value });
+  const text = [
+    event(1, 'invoke', [
+      ['append', 'x', 1],
+      ['r', 'y', null],
+    ]),
+    event(2, 'invoke', [
+      ['append', 'y', 2],
+      ['r', 'x', null],
+    ]),
+    event(1, 'ok', [
+      ['append', 'x', 1],
+      ['r', 'y', [2]],
+    ]),
+    event(2, 'ok', [
+      ['append', 'y', 2],
+      ['r', 'x', [1]],
+    ]),
+  ];
+  const { history } = parseHistory(`{"hermes":1,"model":"list-append"}\n${text.join('\n')}\n`);
+  const said = verdictText({ verdict: checkHistory(history), history });
+  expect(said).toContain('G1c');
+  expect(unexplained(said)).toEqual([]);
+});
+
+test.each([...SEVERITY, ...FAULT_KINDS, 'chain', 'phantom', 'served', 'recorder'])('%s', (word) => {
+  expect(wordOf(word)).toBeDefined();
+});

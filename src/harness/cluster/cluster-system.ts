@@ -1,0 +1,253 @@
+/** A running cluster as a `System`: clients talk to the nodes themselves, faults go to the holder. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { describeError } from '../../base/client-error.ts';
+import type { NodeName, NodeStatus } from '../../base/operation.ts';
+import type { Fault, FaultReport } from '../nemesis/fault.ts';
+import type {
+  Capabilities,
+  NodeInfo,
+  Peek,
+  Session,
+  System,
+  SystemEvent,
+  Target,
+} from '../target.ts';
+import { WrongNode } from '../wrong-node.ts';
+import { type HolderClient, lastWordsOf, type OwnHolder } from './supervisor/holder-client.ts';
+import { inTime } from './in-time.ts';
+import { infoOf } from './info-of.ts';
+import { CLIENT_TIMEOUT_MS, ClusterSession } from './session.ts';
+import { resolveLeader } from './resolve-leader.ts';
+import { untilAnswers, untilSettled } from './until-ready.ts';
+
+const STATUS_WITHIN_MS = 300;
+const PEEK_WITHIN_MS = 1_000;
+/** How long a killed node may take to answer again. */
+const BACK_WITHIN_MS = 30_000;
+const DOWN_WITHIN_MS = 10_000;
+
+export interface ClusterParts {
+  readonly client: Pick<HolderClient, 'name' | 'closed' | 'onEvent' | 'call' | 'close'>;
+  /** Absent: the cluster belongs to somebody else, and `stop` leaves it running. */
+  readonly own: OwnHolder | undefined;
+  readonly target: Target;
+  readonly infos: readonly NodeInfo[];
+  readonly capabilities: Capabilities;
+  readonly clientTimeoutMs: number | undefined;
+  /** Removes the run's data from nodes that hermes did not start. It resolves with what it had to leave. */
+  readonly teardown?: () => Promise<readonly string[]>;
+}
+
+export class ClusterSystem implements System {
+  readonly nodes: readonly NodeName[];
+  readonly infos: readonly NodeInfo[];
+  readonly capabilities: Capabilities;
+  readonly peek?: NonNullable<System['peek']>;
+  readonly settled?: NonNullable<System['settled']>;
+  readonly #parts: ClusterParts;
+  readonly #sessions: ClusterSession[] = [];
+  readonly #timers = new Set<() => void>();
+  readonly #listeners: ((event: SystemEvent) => void)[] = [];
+  readonly #began = process.hrtime.bigint();
+  readonly #finished = Promise.withResolvers<void>();
+  /** Kinds of the faults that are on. */
+  readonly #kinds = new Map<number, Fault['kind']>();
+  #stopped: Promise<{ left: readonly string[] }> | undefined;
+  /** Ends the wait for a node that does not come back, which would otherwise keep this process alive. */
+  readonly #stopping = new AbortController();
+  #kept = false;
+  /** True: the holder ended by itself. Any program may now answer at the old addresses. */
+  #gone = false;
+  /** Nodes at whose address another program was found. */
+  readonly #strangers = new Set<NodeName>();
+
+  constructor(parts: ClusterParts) {
+    this.#parts = parts;
+    this.infos = parts.infos;
+    this.nodes = parts.infos.map(({ name }) => name);
+    this.capabilities = parts.capabilities;
+    parts.client.onEvent = (event) => this.#tell(event as SystemEvent);
+    void parts.client.closed.then(() => this.#lost());
+    if (parts.target.peek !== undefined) this.peek = this.#peek;
+    if (parts.target.settled !== undefined) this.settled = this.#settled;
+  }
+
+  nowNs(): number {
+    return Number(process.hrtime.bigint() - this.#began);
+  }
+
+  at(ns: number, fn: () => void): () => void {
+    let timer: NodeJS.Timeout | undefined;
+    const cancel = (): void => {
+      clearTimeout(timer);
+      this.#timers.delete(cancel);
+    };
+    const look = (): void => {
+      const left = ns - this.nowNs();
+      if (left > 0) {
+        timer = setTimeout(look, Math.ceil(left / 1e6));
+        return;
+      }
+      this.#timers.delete(cancel);
+      fn();
+    };
+    this.#timers.add(cancel);
+    timer = setTimeout(look, Math.max(0, Math.ceil((ns - this.nowNs()) / 1e6)));
+    return cancel;
+  }
+
+  session(node: NodeName): Session {
+    const timeoutMs = this.#parts.clientTimeoutMs ?? CLIENT_TIMEOUT_MS;
+    const session = new ClusterSession(
+      this.#parts.target,
+      infoOf(this.infos, node),
+      timeoutMs,
+      (hook, error) => {
+        if (error instanceof WrongNode) this.#stranger(node, error.message);
+        else this.#tell({ type: 'client-error', node, hook, error });
+      },
+    );
+    if (this.#gone) session.retire();
+    this.#sessions.push(session);
+    return session;
+  }
+
+  inject(fault: Fault, done: (report: FaultReport) => void): void {
+    this.#kinds.set(fault.id, fault.kind);
+    this.#inject(fault).then(done, (error: Error) => done(failed(fault.id, error)));
+  }
+
+  undo(id: number, done: (report: FaultReport) => void): void {
+    this.#undo(id).then(done, (error: Error) => done(failed(id, error)));
+  }
+
+  status(node: NodeName, done: (status: NodeStatus | undefined) => void): void {
+    const { target } = this.#parts;
+    if (target.status === undefined) queueMicrotask(() => done(undefined));
+    else
+      target
+        .status(infoOf(this.infos, node), AbortSignal.timeout(STATUS_WITHIN_MS))
+        .then(done, () => done(undefined));
+  }
+
+  onEvent(fn: (event: SystemEvent) => void): void {
+    this.#listeners.push(fn);
+  }
+
+  run(): Promise<void> {
+    return this.#finished.promise;
+  }
+
+  finish(): void {
+    this.#finished.resolve();
+  }
+
+  /** From now on the cluster outlives this process, and `stop` leaves it running. */
+  async keep(): Promise<void> {
+    if (this.#parts.teardown === undefined) await this.#parts.client.call('keep', {});
+    this.#parts.own?.release();
+    this.#kept = true;
+  }
+
+  stop(): Promise<{ left: readonly string[] }> {
+    this.#stopped ??= this.#stop();
+    return this.#stopped;
+  }
+
+  /** Called when the holder has ended. The cluster's programs end with it. */
+  #lost(): void {
+    if (this.#stopped !== undefined) return;
+    this.#gone = true;
+    for (const session of this.#sessions) session.retire();
+    const { client, own } = this.#parts;
+    const tell = (how: string): void =>
+      this.#tell({
+        type: 'gone',
+        text: `the holder of the cluster is gone${how}`,
+        log: own?.lastWords() ?? lastWordsOf(client.name),
+      });
+    if (own === undefined) tell('');
+    else void own.gone.then(tell);
+  }
+
+  /** Reports that another program answers at a node's address, once for each node. */
+  #stranger(node: NodeName, text: string): void {
+    if (this.#strangers.has(node) || this.#gone) return;
+    this.#strangers.add(node);
+    this.#tell({ type: 'note', text: `${text}: no client uses it` });
+  }
+
+  async #stop(): Promise<{ left: readonly string[] }> {
+    this.finish();
+    this.#stopping.abort();
+    for (const cancel of [...this.#timers]) cancel();
+    for (const session of this.#sessions) session.close();
+    const { client, own, teardown } = this.#parts;
+    if (own === undefined || this.#kept) {
+      client.close();
+      return { left: this.#kept ? [] : ((await teardown?.()) ?? []) };
+    }
+    const down = client.call('down', {}).catch(() => ({ left: [] }));
+    const late = { left: [`the holder did not end within ${DOWN_WITHIN_MS / 1000} s`] };
+    const gaveUp = sleep(DOWN_WITHIN_MS, late, { ref: false });
+    const result = await Promise.race([down, gaveUp]);
+    client.close();
+    own.end();
+    await Promise.race([own.gone, gaveUp]);
+    return result;
+  }
+
+  async #inject(fault: Fault): Promise<FaultReport> {
+    const { client, target } = this.#parts;
+    return client.call('inject', { fault: await resolveLeader(fault, target, this.infos) });
+  }
+
+  /** After a kill, waits until the nodes answer again, but not until they serve. */
+  async #undo(id: number): Promise<FaultReport> {
+    const kind = this.#kinds.get(id);
+    const { client, target } = this.#parts;
+    const report = await client.call('undo', { id });
+    if (report.left === true) return report;
+    this.#kinds.delete(id);
+    if (kind !== 'kill' || report.error !== undefined) return report;
+    // Another fault that is still on may keep a node down.
+    const { nodes } = await client.call('describe', {});
+    const up = nodes.filter(({ name, state }) => report.nodes.includes(name) && state !== 'down');
+    // Some versions of Node garbage-collect an `AbortSignal.timeout` that only `AbortSignal.any` refers to.
+    const timeout = new AbortController();
+    this.at(this.nowNs() + BACK_WITHIN_MS * 1e6, () => timeout.abort());
+    try {
+      const late = AbortSignal.any([timeout.signal, this.#stopping.signal]);
+      await Promise.all(up.map((node) => untilAnswers(target, node, late)));
+      return report;
+    } catch (error) {
+      return { ...report, error: (error as Error).message };
+    }
+  }
+
+  readonly #peek: NonNullable<System['peek']> = (node, key, done) => {
+    const { target, clientTimeoutMs = 0 } = this.#parts;
+    const ms = Math.max(PEEK_WITHIN_MS, clientTimeoutMs);
+    const peek = async (): Promise<Pick<Peek, 'value'> | undefined> =>
+      target.peek?.(infoOf(this.infos, node), key, AbortSignal.timeout(ms));
+    inTime(ms, peek(), () => new Error('timeout')).then(
+      (copy) => done({ ts: null, state: '', value: null, ...copy }),
+      (error: unknown) => done({ error: describeError(error) }),
+    );
+  };
+
+  readonly #settled: NonNullable<System['settled']> = (ms, done) => {
+    untilSettled(this.#parts.target, this.infos, AbortSignal.timeout(ms)).then(
+      () => done(undefined),
+      (error: Error) => done(error.message),
+    );
+  };
+
+  #tell(event: SystemEvent): void {
+    for (const fn of this.#listeners) fn(event);
+  }
+}
+
+function failed(id: number, error: Error): FaultReport {
+  return { id, links: [], nodes: [], counters: {}, bitten: false, error: error.message };
+}

@@ -1,0 +1,366 @@
+/**
+ * What a cluster has on a container engine: a network of its own, a container with a fixed address for each node, and
+ * the hub. The hub is a container with the link proxies; it has a further address for each node. Another system's
+ * program has a container of its own, which shares network and data of the node's container. Everything carries the
+ * cluster's labels, by which it is removed.
+ *
+ * The network is internal, so the engine routes nothing into or out of it. Clients enter by a `ClientRoute`.
+ */
+import { randomBytes, randomInt } from 'node:crypto';
+import type { ChildProcess } from 'node:child_process';
+import type { Socket } from 'node:net';
+import type { Readable, Writable } from 'node:stream';
+import type { NodeName } from '../../../base/operation.ts';
+import { UserError } from '../../../base/user-error.ts';
+import { Rpc } from '../control/rpc.ts';
+import type { Network, Outside } from '../testbed/network.ts';
+import type { Command } from '../testbed/node-handle.ts';
+import { type OnGroup, spawnGroup } from '../testbed/spawn-group.ts';
+import type { Subnet } from '../netns/addresses.ts';
+import { NodePackets } from '../netns/node-packets.ts';
+import { type ClientRoute, directRoute } from './client-route.ts';
+import { ContainerEvents } from './container-events.ts';
+import { besideFlags, createFlags } from './container-flags.ts';
+import type { DockerConfig } from './docker-config.ts';
+import { dockerSite } from './docker-site.ts';
+import { clientEnv, type Engine, stderrOf } from './engine.ts';
+import type { EngineGuard } from './engine-guard.ts';
+import { engineTrouble } from './engine-trouble.ts';
+import { INSIDE } from './inside-paths.ts';
+import { LABEL, labelFlags } from './labels.ts';
+import { removeAll } from './remains.ts';
+import { freeSubnets } from './subnet.ts';
+import { Tunnel } from './tunnel.ts';
+
+export interface NetworkOptions {
+  readonly config: DockerConfig;
+  readonly engine: Engine;
+  /** Labels of everything that is made. `LABEL.id` is new each time that a cluster is opened. */
+  readonly labels: Readonly<Record<string, string>>;
+  /** Whether there is a hub, and whether its links carry our replica's frames. */
+  readonly hub: 'none' | 'bytes' | 'frames';
+  readonly onGroup: OnGroup;
+  readonly guard: EngineGuard;
+}
+
+/** How many subnets to try if other clusters keep taking them first. */
+const TRIES = 8;
+
+export class DockerNetwork implements Network {
+  readonly kind = 'docker';
+  readonly packets: NodePackets;
+  readonly events: ContainerEvents;
+  readonly engine: Engine;
+  readonly config: DockerConfig;
+  readonly #options: NetworkOptions;
+  /** The states of containers that run; the others are down. */
+  readonly #states = new Map<NodeName, 'running' | 'paused'>();
+  /** The clients' open connections, by node. */
+  readonly #clients = new Map<NodeName, Set<Socket>>();
+  #route: ClientRoute | undefined;
+  #name = '';
+  #subnet: Subnet | undefined;
+  #hub: Rpc | undefined;
+  /** The docker clients that are attached to the hub and the tunnel. */
+  readonly #attached: ChildProcess[] = [];
+  #removed: Promise<readonly string[]> | undefined;
+  /** What the engine is making at this moment. */
+  readonly #making = new Set<Promise<unknown>>();
+
+  constructor(options: NetworkOptions) {
+    this.#options = options;
+    const { engine, config, labels, onGroup } = options;
+    this.engine = engine;
+    this.config = config;
+    this.events = new ContainerEvents(engine, labels[LABEL.id] ?? '', onGroup);
+    const site = dockerSite({
+      engine,
+      image: config.image,
+      container: (node) => this.container(node),
+      state: (node) => this.#states.get(node) ?? 'down',
+      addresses: (node) => this.#laid().addresses(node),
+    });
+    this.packets = new NodePackets('iptables', site);
+  }
+
+  async create(nodes: readonly NodeName[]): Promise<void> {
+    const id = await this.#layNetwork();
+    await Promise.all([
+      this.#startHub(nodes),
+      this.#openRoute(id),
+      ...nodes.map((node) => this.#createNode(node)),
+    ]);
+  }
+
+  async add(node: NodeName): Promise<void> {
+    await this.#createNode(node);
+    try {
+      await this.#tellAddress(node);
+    } catch (error) {
+      await this.remove(node);
+      throw error;
+    }
+  }
+
+  async empty(node: NodeName): Promise<void> {
+    if (!this.#clients.has(node)) return;
+    await this.#discard(node);
+    await this.#createNode(node);
+  }
+
+  async remove(node: NodeName): Promise<void> {
+    this.packets.forget(node);
+    this.#disconnect(node);
+    this.#clients.delete(node);
+    await this.#discard(node);
+  }
+
+  /** Removes container and volume. */
+  async #discard(node: NodeName): Promise<void> {
+    const { engine } = this;
+    const name = this.container(node);
+    // Errors do not matter: most often there is nothing to remove.
+    for (const each of new Set([this.program(node), name]))
+      await engine.call(['rm', '--force', '--volumes', each]).catch(() => {});
+    await engine.call(['volume', 'rm', '--force', name]).catch(() => {});
+  }
+
+  outside(): Outside {
+    return { dataDir: INSIDE.data };
+  }
+
+  forward(client: Socket, node: NodeName, port: number): void {
+    const clients = this.#clients.get(node);
+    // A stopped container has no address, so a connection to it would time out instead of being refused.
+    if (clients === undefined || !this.#states.has(node)) return void client.destroy();
+    clients.add(client);
+    client.once('close', () => clients.delete(client));
+    this.#route?.forward(client, { host: this.host(node), port });
+  }
+
+  /** Closes the clients' connections to a node whose container is gone and can no longer reset them. */
+  #disconnect(node: NodeName): void {
+    for (const client of this.#clients.get(node) ?? []) client.destroy();
+  }
+
+  host(node: NodeName): string {
+    return this.#laid().node(node);
+  }
+
+  proxy(node: NodeName): string {
+    return this.#laid().proxy(node);
+  }
+
+  /** Unchanged: a program in the node's container is in its network already. */
+  command(_node: NodeName, argv: readonly string[]): readonly string[] {
+    return argv;
+  }
+
+  /** Name of the node's container and of its volume. */
+  container(node: NodeName): string {
+    return `${this.#name}-${node}`;
+  }
+
+  /** Name of the container in which the node's program runs. */
+  program(node: NodeName): string {
+    const name = this.container(node);
+    return this.config.system === undefined ? name : `${name}-program`;
+  }
+
+  /** Makes the container of another system's program anew; the node's network and data stay. */
+  async make(node: NodeName, argv: readonly string[], { env = {} }: Command): Promise<void> {
+    const { engine, config, labels } = this.#options;
+    const { system: image = '', cpus, memory } = config;
+    const name = this.program(node);
+    if (!this.#states.has(node)) await this.#open(node);
+    await engine.call(['rm', '--force', name]).catch(() => {});
+    const spec = { name, image, labels, beside: this.container(node), env, cpus, memory };
+    const flags = besideFlags(spec, argv);
+    await this.#make(() => engine.step(`make the container of ${node}'s program`, flags));
+  }
+
+  /**
+   * Starts the node's own container if another system's program runs beside it. The container then only provides
+   * network and data, and everybody may write to the data, since the program runs as `nobody`.
+   */
+  async #open(node: NodeName): Promise<void> {
+    const { engine } = this;
+    const name = this.container(node);
+    await engine.step(`start the container of ${node}`, ['start', name]);
+    const open = `fs.chmodSync(${JSON.stringify(INSIDE.data)}, 0o777)`;
+    await engine.step(`open the data of ${node}`, ['exec', name, INSIDE.node, '-e', open]);
+    this.#states.set(node, 'running');
+  }
+
+  /** The connection to the link proxies. */
+  readonly hub = (): Rpc => {
+    if (this.#hub === undefined) throw new Error('the hub is not there');
+    return this.#hub;
+  };
+
+  /**
+   * Call when a container has started, before its program runs. Its network is new, so the faults that are on are put
+   * into it.
+   */
+  async renew(node: NodeName): Promise<void> {
+    if (this.config.system !== undefined) return;
+    this.#states.set(node, 'running');
+    await this.packets.renew(node);
+  }
+
+  /** Call when a container has ended: it has no network any more. */
+  ended(node: NodeName): void {
+    if (this.config.system !== undefined) return;
+    this.#states.delete(node);
+    this.#disconnect(node);
+  }
+
+  /** Call when a container was paused or resumed. */
+  paused(node: NodeName, paused: boolean): void {
+    if (this.config.system === undefined && this.#states.has(node))
+      this.#states.set(node, paused ? 'paused' : 'running');
+  }
+
+  destroy(): Promise<readonly string[]> {
+    this.#removed ??= this.#destroy();
+    return this.#removed;
+  }
+
+  async #destroy(): Promise<readonly string[]> {
+    const { engine, labels } = this.#options;
+    this.#hub?.close();
+    this.#route?.close();
+    await Promise.allSettled(this.#making);
+    const left = await removeAll(engine, `${LABEL.id}=${labels[LABEL.id]}`);
+    this.events.close();
+    for (const client of this.#attached) client.kill('SIGKILL');
+    if (left.length === 0) await this.#options.guard.release();
+    return left;
+  }
+
+  /** Removal waits for it, and nothing is made afterwards: it would stay for ever. */
+  async #make<T>(work: () => Promise<T>): Promise<T> {
+    if (this.#removed !== undefined) throw new Error('the cluster is being removed');
+    const made = work();
+    this.#making.add(made);
+    try {
+      return await made;
+    } finally {
+      this.#making.delete(made);
+    }
+  }
+
+  #laid(): Subnet {
+    if (this.#subnet === undefined) throw new Error('there is no network yet');
+    return this.#subnet;
+  }
+
+  /**
+   * Makes the network, with a name and a subnet that are free. Tries any subnet first, and asks the engine for all
+   * taken ones only if that one overlaps. Returns the network's id.
+   */
+  async #layNetwork(): Promise<string> {
+    const { engine, labels } = this.#options;
+    let name = `hermes-${labels[LABEL.cluster]}`;
+    let subnets = freeSubnets([], randomInt(1 << 16));
+    for (let attempt = 0; attempt < TRIES && subnets[0] !== undefined; attempt++) {
+      const [subnet] = subnets;
+      const place = ['--subnet', subnet.cidr, '--gateway', subnet.gateway];
+      try {
+        const command = ['network', 'create', '--internal', ...place, ...labelFlags(labels), name];
+        const id = await this.#make(() => engine.call(command));
+        this.#name = name;
+        this.#subnet = subnet;
+        return id.trim();
+      } catch (error) {
+        const stderr = stderrOf(error);
+        if (/already exists/i.test(stderr)) name = `${name}-${randomBytes(2).toString('hex')}`;
+        else if (/overlap/i.test(stderr))
+          subnets = freeSubnets(await subnetsInUse(engine), randomInt(1 << 16));
+        else throw engineTrouble('make a network', stderr, error as Error);
+      }
+    }
+    throw new UserError(
+      'the engine has no free /24 between 10.219.16.0 and 10.219.255.0 for the cluster.',
+      'Remove networks that nobody uses: docker network prune.',
+    );
+  }
+
+  async #createNode(node: NodeName): Promise<void> {
+    const { engine, config, labels } = this.#options;
+    const { image, cpus, memory } = config;
+    const name = this.container(node);
+    this.#disconnect(node);
+    this.#clients.set(node, new Set());
+    this.#states.delete(node);
+    const flags = createFlags({
+      name,
+      network: this.#name,
+      address: this.#laid().node(node),
+      image,
+      labels: { ...labels, [LABEL.node]: node },
+      role: 'node',
+      volume: name,
+      cpus,
+      memory,
+    });
+    await this.#make(() => engine.step(`make the container of ${node}`, flags));
+  }
+
+  async #startHub(nodes: readonly NodeName[]): Promise<void> {
+    const { hub } = this.#options;
+    if (hub === 'none') return;
+    this.#hub = new Rpc(...(await this.#startService('hub', [hub])));
+    await Promise.all(nodes.map((node) => this.#tellAddress(node)));
+  }
+
+  async #openRoute(id: string): Promise<void> {
+    this.#route = await directRoute(id, this.#laid().gateway);
+    if (this.#route !== undefined) return;
+    const tunnel = new Tunnel(...(await this.#startService('tunnel', [])));
+    this.#route = tunnel;
+    await tunnel.opened();
+  }
+
+  /** Starts the program `inside/<role>.ts` in a container of its own, and returns its stdout and stdin. */
+  async #startService(
+    role: 'hub' | 'tunnel',
+    args: readonly string[],
+  ): Promise<[Readable, Writable]> {
+    const { engine, config, labels, onGroup } = this.#options;
+    const name = `${this.#name}-${role}`;
+    const spec = {
+      name,
+      role,
+      network: this.#name,
+      address: this.#laid()[role],
+      image: config.image,
+      labels: { ...labels, [LABEL.node]: role },
+    };
+    await this.#make(() => engine.step(`make the ${role}`, createFlags(spec)));
+    const start = engine.argv(['start', '--attach', '--interactive', name]);
+    const client = spawnGroup(
+      start,
+      { stdio: ['pipe', 'pipe', 'inherit'], env: clientEnv() },
+      onGroup,
+    );
+    this.#attached.push(client);
+    const entry = `${INSIDE.source}/cluster/docker/inside/${role}.js`;
+    client.stdin?.write(`${JSON.stringify({ command: INSIDE.node, args: [entry, ...args] })}\n`);
+    return [client.stdout as Readable, client.stdin as Writable];
+  }
+
+  async #tellAddress(node: NodeName): Promise<void> {
+    await this.#hub?.call('address', [`${this.#laid().proxy(node)}/24`]);
+  }
+}
+
+/** CIDRs of all networks that the engine knows. */
+async function subnetsInUse(engine: Engine): Promise<string[]> {
+  const ids = await engine.step('list its networks', ['network', 'ls', '--quiet']);
+  const format = '{{range .IPAM.Config}}{{.Subnet}} {{end}}';
+  const args = ['network', 'inspect', '--format', format, ...ids.trim().split(/\s+/)];
+  // Fails if a network was removed since it was listed. Then any subnet is tried again.
+  const said = await engine.call(args).catch(() => '');
+  return said.split(/\s+/).filter((cidr) => cidr !== '');
+}

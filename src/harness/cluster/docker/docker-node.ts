@@ -1,0 +1,261 @@
+/**
+ * One node's program in a container. The container is made once; the engine starts, stops, kills and starts it again.
+ * While it runs, a docker client of ours is attached to it. The client carries the program's stdin, whose end ends
+ * the program, and its output, which goes to the node's log.
+ */
+import { spawn, type ChildProcess } from 'node:child_process';
+import { closeSync, mkdirSync, openSync } from 'node:fs';
+import { dirname } from 'node:path';
+import type { NodeName } from '../../../base/operation.ts';
+import { UserError } from '../../../base/user-error.ts';
+import type { Command, Exit, NodeHandle, ProcessState } from '../testbed/node-handle.ts';
+import { lastLines } from '../testbed/node-process.ts';
+import type { DockerNetwork } from './docker-network.ts';
+import { clientEnv, stderrOf } from './engine.ts';
+import { engineTrouble } from './engine-trouble.ts';
+import { SOURCE } from './image/program-files.ts';
+import { insideCommand } from './inside-paths.ts';
+import type { Launch } from './inside/launch.ts';
+
+/** A killed program's exit code: 128 and the number of the signal. */
+const SIGNALS: Readonly<Record<number, string>> = {
+  137: 'SIGKILL',
+  143: 'SIGTERM',
+  139: 'SIGSEGV',
+  134: 'SIGABRT',
+};
+
+/** How long an engine may take to end a container, in ms. */
+const KILLED_WITHIN_MS = 3_000;
+
+export class DockerNode implements NodeHandle {
+  readonly node: NodeName;
+  gone: Promise<void> = Promise.resolve();
+  readonly #logFile: string;
+  readonly #onExit: (exit: Exit) => void;
+  readonly #network: DockerNetwork;
+  readonly #startedOutside: () => void;
+  #client: ChildProcess | undefined;
+  #pid: number | undefined;
+  #paused = false;
+  #expected = false;
+  #making = false;
+  /** The container runs, and no client of ours is attached: somebody else started it. */
+  #alone = false;
+  /**
+   * `#heard`: the engine's last event about the container to which the client is attached. `#again`: somebody has
+   * started the container again, but our old client has not ended yet.
+   */
+  #heard: 'nothing' | 'start' | 'die' = 'nothing';
+  #again = false;
+
+  /** `startedOutside`: told that somebody else started the container: `docker start`. */
+  constructor(
+    network: DockerNetwork,
+    node: NodeName,
+    logFile: string,
+    onExit: (exit: Exit) => void,
+    startedOutside: () => void,
+  ) {
+    this.#network = network;
+    this.node = node;
+    this.#logFile = logFile;
+    this.#onExit = onExit;
+    this.#startedOutside = startedOutside;
+  }
+
+  get state(): ProcessState {
+    if (this.#making) return 'running';
+    if (this.#client === undefined) return 'down';
+    return this.#paused ? 'paused' : 'running';
+  }
+
+  /** Process id of the container's first process, on the engine's host. */
+  get pid(): number | undefined {
+    return this.#client === undefined ? undefined : this.#pid;
+  }
+
+  /** The attached docker client: when it ends, stdin ends, and with it the program. */
+  get group(): number | undefined {
+    return this.#client?.pid;
+  }
+
+  async start(argv: readonly string[], program: Command): Promise<void> {
+    if (this.state !== 'down') throw new Error(`${this.node} runs already`);
+    const { engine, events, config } = this.#network;
+    const container = this.#network.program(this.node);
+    const ours = config.system === undefined;
+    if (!ours && !this.#alone) await this.#make(argv, program);
+    const first = ours ? this.#launch(argv, program) : '';
+    const started = this.#alone ? undefined : events.next('start', container);
+    const words = this.#alone
+      ? ['attach', '--sig-proxy=false', container]
+      : ['start', '--attach', '--interactive', container];
+    const client = this.#attach(engine.argv(words), program.appendsTo);
+    try {
+      await Promise.race([started, this.#failed()]);
+      await this.#network.renew(this.node);
+    } catch (error) {
+      this.#expected = true;
+      client.kill('SIGKILL');
+      await this.gone;
+      throw error;
+    }
+    client.stdin?.write(`${first}${program.stdin ?? ''}`);
+    void this.#look();
+  }
+
+  /** The line that tells the container which program to run (`inside/launch.ts`). */
+  #launch(argv: readonly string[], { env, appendsTo }: Command): string {
+    const [command = '', ...args] = insideCommand(argv, SOURCE, appendsTo);
+    const launch: Launch = { command, args, ...(env === undefined ? {} : { env }) };
+    return `${JSON.stringify(launch)}\n`;
+  }
+
+  async #make(argv: readonly string[], program: Command): Promise<void> {
+    this.#making = true;
+    await this.#network.make(this.node, argv, program).finally(() => (this.#making = false));
+  }
+
+  /** Takes the engine's events, in order. People may start, pause or kill containers by hand, as faults do. */
+  hear(action: string): void {
+    const attached = this.#client !== undefined;
+    if (action === 'start') {
+      if (!attached) this.#startedAlone();
+      // After `docker restart`: the client that was attached before is about to end.
+      else if (this.#heard === 'die') this.#again = true;
+      else this.#heard = 'start';
+    } else if (action === 'die') {
+      this.#alone = false;
+      this.#again = false;
+      // Without a start before, this is the end of the container's previous run.
+      if (this.#heard === 'start') this.#heard = 'die';
+    } else if (attached && (action === 'pause' || action === 'unpause'))
+      this.#setPaused(action === 'pause');
+  }
+
+  #startedAlone(): void {
+    this.#alone = true;
+    this.#startedOutside();
+  }
+
+  async hold(paused: boolean): Promise<boolean> {
+    if (this.#client === undefined || !(await this.#freeze(paused))) return false;
+    this.#setPaused(paused);
+    return true;
+  }
+
+  #setPaused(paused: boolean): void {
+    this.#paused = paused;
+    this.#network.paused(this.node, paused);
+  }
+
+  async kill(): Promise<boolean> {
+    if (this.#client === undefined) return false;
+    this.#expected = true;
+    await this.#order('kill');
+    await this.gone;
+    return true;
+  }
+
+  async stop(graceMs: number): Promise<void> {
+    const client = this.#client;
+    if (client === undefined) return;
+    this.#expected = true;
+    client.stdin?.end();
+    const grace = new Promise((resolve) => setTimeout(resolve, this.#paused ? 0 : graceMs));
+    await Promise.race([this.gone, grace]);
+    if (this.#client === undefined) return;
+    // If this fails, removing the container will report the reason.
+    await this.#order('kill').catch(() => {});
+    const late = new Promise((resolve) => setTimeout(resolve, KILLED_WITHIN_MS));
+    await Promise.race([this.gone, late]);
+    client.kill('SIGKILL');
+    await this.gone;
+  }
+
+  /**
+   * Starts the docker client that carries the program's stdin and output. `output`: a file for its standard output
+   * alone.
+   */
+  #attach([command = '', ...args]: readonly string[], output?: string): ChildProcess {
+    mkdirSync(dirname(this.#logFile), { recursive: true });
+    const log = openSync(this.#logFile, 'a');
+    const out = output === undefined ? log : openSync(output, 'a', 0o600);
+    const client = spawn(command, args, {
+      detached: true,
+      stdio: ['pipe', out, log],
+      env: clientEnv(),
+    });
+    closeSync(log);
+    if (out !== log) closeSync(out);
+    client.stdin?.on('error', () => {});
+    this.#client = client;
+    this.#heard = this.#alone ? 'start' : 'nothing';
+    this.#alone = false;
+    this.#again = false;
+    this.#pid = undefined;
+    this.#paused = false;
+    this.#expected = false;
+    this.gone = new Promise((resolve) => {
+      client.once('exit', (code) => this.#ended(code, resolve));
+      client.once('error', () => this.#ended(null, resolve));
+    });
+    return client;
+  }
+
+  /** Rejects when the client ends before the container runs. */
+  async #failed(): Promise<never> {
+    await this.gone;
+    const said = lastLines(this.#logFile).join('\n');
+    throw engineTrouble(`start the container of ${this.node}`, said, new Error('it ended at once'));
+  }
+
+  #ended(code: number | null, resolve: () => void): void {
+    this.#client = undefined;
+    this.#paused = false;
+    this.#network.ended(this.node);
+    resolve();
+    if (this.#again) this.#startedAlone();
+    if (this.#expected) return;
+    const signal = SIGNALS[code ?? 0] ?? null;
+    const log = lastLines(this.#logFile);
+    this.#onExit({ node: this.node, code: signal === null ? code : null, signal, log });
+  }
+
+  async #look(): Promise<void> {
+    const { engine } = this.#network;
+    const container = this.#network.program(this.node);
+    const said = await engine
+      .call(['inspect', '--format', '{{.State.Pid}}', container])
+      .catch(() => '0');
+    this.#pid = Number(said) || undefined;
+  }
+
+  /** Tries three times, since a container in which a program is just starting may fail to freeze. */
+  async #freeze(paused: boolean): Promise<boolean> {
+    const { turns } = this.#network.engine;
+    const order = paused ? 'pause' : 'unpause';
+    for (let tries = 1; ; tries += 1) {
+      try {
+        return await turns.take(this.#network.program(this.node), () => this.#order(order));
+      } catch (error) {
+        if (tries === 3 || !/unable to (un)?freeze|unable to thaw/i.test((error as Error).message))
+          throw error;
+      }
+    }
+  }
+
+  /** Sends an order to the engine. False: the container is not in a state for it. */
+  async #order(order: 'pause' | 'unpause' | 'kill'): Promise<boolean> {
+    try {
+      await this.#network.engine.call([order, this.#network.program(this.node)]);
+      return true;
+    } catch (error) {
+      const stderr = stderrOf(error);
+      if (/is not running|is not paused|already paused|No such container/i.test(stderr))
+        return false;
+      throw new UserError((error as Error).message);
+    }
+  }
+}

@@ -1,0 +1,60 @@
+/**
+ * Runs the commands of packet faults in a node's container. In a paused container nothing runs, so a temporary
+ * container joins its network instead.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { NodeName } from '../../../base/operation.ts';
+import type { Site } from '../netns/site.ts';
+import { type Engine, stderrOf } from './engine.ts';
+import { LABEL } from './labels.ts';
+
+export interface DockerSiteOptions {
+  readonly engine: Engine;
+  readonly image: string;
+  container(node: NodeName): string;
+  /** `down`: its container has no network. */
+  state(node: NodeName): 'running' | 'paused' | 'down';
+  addresses(node: NodeName): readonly string[];
+}
+
+/** How long to wait for the engine to report that a container died, in ms: the commands in it end a moment earlier. */
+const TOLD_WITHIN_MS = 300;
+
+export function dockerSite(options: DockerSiteOptions): Site {
+  const { engine, image, container, state, addresses } = options;
+  return {
+    addresses,
+    run: (node, argv, input = '') =>
+      engine.turns.take(container(node), () => run(node, argv, input)),
+  };
+
+  async function run(node: NodeName, argv: readonly string[], input: string): Promise<string> {
+    // The faults are put into its network when it starts again.
+    if (state(node) === 'down') return '';
+    const name = container(node);
+    if (state(node) === 'paused') return engine.call(beside(name, image, argv), { input });
+    try {
+      return await engine.call(['exec', '--interactive', '--user', '0:0', name, ...argv], {
+        input,
+      });
+    } catch (error) {
+      const stderr = stderrOf(error);
+      if ((error as Error).message.endsWith('exit 137')) await sleep(TOLD_WITHIN_MS);
+      const down = /is not running|No such container/i.test(stderr);
+      if (down || (state(node) as string) === 'down') return '';
+      // Somebody paused it by hand.
+      if (/is paused/i.test(stderr)) return engine.call(beside(name, image, argv), { input });
+      throw error;
+    }
+  }
+}
+
+/** `docker run` of a program in the network of another container. */
+function beside(name: string, image: string, [program = '', ...args]: readonly string[]): string[] {
+  return [
+    ...['run', '--rm', '--interactive', '--network', `container:${name}`, '--user', '0:0'],
+    ...['--cap-drop', 'ALL', '--cap-add', 'NET_ADMIN', '--security-opt', 'no-new-privileges'],
+    ...['--read-only', '--tmpfs', '/run', '--label', `${LABEL.cluster}=${name}`],
+    ...['--entrypoint', program, image, ...args],
+  ];
+}

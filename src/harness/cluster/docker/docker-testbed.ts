@@ -1,0 +1,57 @@
+/**
+ * The testbed of a cluster in containers: like that of plain processes, but with containers instead of
+ * processes, and with the link proxies in the hub.
+ */
+import { randomBytes } from 'node:crypto';
+import { hostname } from 'node:os';
+import { basename } from 'node:path';
+import type { NodeName } from '../../../base/operation.ts';
+import type { TestbedConfig } from '../testbed/testbed.ts';
+import { LocalTestbed } from '../testbed/local-testbed.ts';
+import type { OnGroup } from '../testbed/spawn-group.ts';
+import type { DockerConfig } from './docker-config.ts';
+import { DockerNetwork } from './docker-network.ts';
+import { DockerNode } from './docker-node.ts';
+import { Engine } from './engine.ts';
+import { EngineGuard } from './engine-guard.ts';
+import { hubLinks } from './hub-links.ts';
+import { LABEL } from './labels.ts';
+
+export function makeDockerTestbed(
+  config: TestbedConfig,
+  docker: DockerConfig,
+  onGroup: OnGroup,
+): LocalTestbed {
+  const engine = new Engine(docker.engine);
+  const id = randomBytes(6).toString('hex');
+  const labels = {
+    [LABEL.cluster]: basename(config.dir),
+    [LABEL.id]: id,
+    [LABEL.dir]: config.dir,
+    [LABEL.host]: hostname(),
+  };
+  const framed = config.frames === 'replica' ? 'frames' : 'bytes';
+  const hub = config.links === 'proxy' ? framed : 'none';
+  const guard = new EngineGuard(engine, id);
+  const network = new DockerNetwork({ config: docker, engine, labels, hub, onGroup, guard });
+  const links = hub === 'none' ? undefined : hubLinks(network.hub);
+  const nodes = new Map<NodeName, DockerNode>();
+  network.events.onEvent = (action, container) => {
+    for (const node of nodes.values())
+      if (network.program(node.node) === container) node.hear(action);
+  };
+  const testbed: LocalTestbed = new LocalTestbed(
+    config,
+    network,
+    links,
+    onGroup,
+    (node, log, onExit) => {
+      // The container waits for a program, so the node is restarted as usual.
+      const restart = (): void => void testbed.restart(node).catch(() => {});
+      const made = new DockerNode(network, node, log, onExit, restart);
+      nodes.set(node, made);
+      return made;
+    },
+  );
+  return testbed;
+}

@@ -1,0 +1,74 @@
+/**
+ * Lets only one process at a time make images on an engine. The lock is a file in this user's cache folder with the
+ * owner's process id.
+ */
+import { createHash } from 'node:crypto';
+import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+import { makeFolder } from '../../../../history/make-folder.ts';
+
+const LOOK_EVERY_MS = 100;
+/** A lock that is older is ignored. Two processes that make the same image only do the work twice. */
+const STALE_MS = 15 * 60_000;
+
+/** Runs `work` while no other process makes images on the engine with this URL. */
+export async function withImageLock<T>(
+  url: string,
+  onStep: (text: string) => void,
+  work: () => Promise<T>,
+): Promise<T> {
+  const file = lockFile(url);
+  let said = false;
+  while (!take(file)) {
+    if (!said) onStep('image: another hermes is making it');
+    said = true;
+    await new Promise((resolve) => setTimeout(resolve, LOOK_EVERY_MS));
+  }
+  try {
+    return await work();
+  } finally {
+    rmSync(file, { force: true });
+  }
+}
+
+/** The folder with the locks, and with what was measured of engines. */
+export function cacheFolder(): string {
+  const cache =
+    process.env['XDG_CACHE_HOME'] ||
+    join(homedir() || `/tmp/${process.getuid?.() ?? -1}`, '.cache');
+  const folder = join(cache, 'hermes');
+  makeFolder(folder, 0o700);
+  return folder;
+}
+
+function lockFile(url: string): string {
+  const name = createHash('sha256').update(url).digest('hex').slice(0, 12);
+  return join(cacheFolder(), `image-${name}.lock`);
+}
+
+/** True: this process has the lock now. Removes the lock of a process that is gone. */
+function take(file: string): boolean {
+  try {
+    writeFileSync(file, `${process.pid}\n`, { flag: 'wx' });
+    return true;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
+  }
+  if (!isStale(file)) return false;
+  rmSync(file, { force: true });
+  return false;
+}
+
+function isStale(file: string): boolean {
+  try {
+    const pid = Number(readFileSync(file, 'utf8'));
+    if (Date.now() - statSync(file).mtimeMs > STALE_MS) return true;
+    // The file is empty: its owner is about to write its id.
+    if (!(pid > 0)) return false;
+    process.kill(pid, 0);
+    return false;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'ESRCH';
+  }
+}

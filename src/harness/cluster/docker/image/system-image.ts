@@ -1,0 +1,183 @@
+/**
+ * Images for other systems' programs: the one that the user names, or one with Debian's packages. Those are copied
+ * from this machine if they are installed here, else `apt-get` installs them in the base image. A program that Debian
+ * does not have is copied from this machine, with the libraries that it loads.
+ */
+import { createHash } from 'node:crypto';
+import { statSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { UserError } from '../../../../base/user-error.ts';
+import type { NeededProgram, Target } from '../../../target.ts';
+import { type Build, findProgram, installLine, versionIn } from '../../../target/find-program.ts';
+import { type Engine, stderrOf } from '../engine.ts';
+import { LABEL } from '../labels.ts';
+import {
+  build,
+  ensureBase,
+  hasImage,
+  importFiles,
+  platforms,
+  PULL_WITHIN_MS,
+} from './base-image.ts';
+import { withImageLock } from './image-lock.ts';
+import { filesOf, installedPackages } from './installed-packages.ts';
+import { mergedFolders, skeleton, withLibraries } from './machine-root.ts';
+import type { TarEntry } from './tar.ts';
+
+const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+type System = Pick<Target, 'name' | 'needs'>;
+type OnStep = (text: string) => void;
+
+/** The image that was `asked` for, or one of our own making. Throws a `UserError`. */
+export async function systemImage(
+  engine: Engine,
+  system: System,
+  asked: string | undefined,
+  onStep: OnStep,
+): Promise<string> {
+  if (asked === undefined) return ownImage(engine, system, onStep);
+  if (await hasImage(engine, asked)) return asked;
+  onStep(`image: pulling ${asked}`);
+  await engine.call(['pull', asked], { timeoutMs: PULL_WITHIN_MS }).catch((error: Error) => {
+    throw new UserError(
+      `--image ${asked}: the engine has no such image, and no registry gives it.`,
+      `${error.message}. One of your own: docker build --tag ${asked} .`,
+    );
+  });
+  return asked;
+}
+
+/** The version of a program in an image. The checksum is that of the image. */
+export async function buildIn(
+  engine: Engine,
+  image: string,
+  { program, version = [] }: NeededProgram,
+): Promise<Build> {
+  const inspect = ['image', 'inspect', '--format', '{{.Id}}', image];
+  const id = await engine.step('look at an image', inspect);
+  const box = ['--rm', '--network', 'none', '--user', '65534:65534', '--cap-drop', 'ALL'];
+  const said = await engine
+    .call(['run', ...box, '--entrypoint', program, image, ...version])
+    .catch((error: unknown) => {
+      if (!/executable file not found|no such file/i.test(stderrOf(error))) return '';
+      throw new UserError(
+        `the image ${image} has no program ${program} in its PATH.`,
+        'Name one that has it: --image REF.',
+      );
+    });
+  const found = versionIn(said);
+  return {
+    path: image,
+    ...(found !== undefined && { version: found }),
+    sha256: id.trim().replace(/^sha256:/, ''),
+  };
+}
+
+async function ownImage(
+  engine: Engine,
+  { name, needs = [] }: System,
+  onStep: OnStep,
+): Promise<string> {
+  const [there, here] = await platforms(engine);
+  const installed = there === here ? await installedHere(needs) : undefined;
+  const recipe = installed?.parts ?? packagesOf(needs);
+  const hash = createHash('sha256')
+    .update([RECIPE, ...recipe].join('\n'))
+    .digest('hex');
+  const tag = `hermes-${name.toLowerCase()}:${hash.slice(0, 12)}`;
+  if (await hasImage(engine, tag)) return tag;
+  await withImageLock(engine.address.url, onStep, async () => {
+    if (await hasImage(engine, tag)) return;
+    if (installed === undefined) return install(engine, tag, needs, onStep);
+    onStep(`image: ${name}, as it is installed here`);
+    return copy(engine, tag, needs, installed);
+  });
+  return tag;
+}
+
+/** What an image gets from this machine. */
+interface Installed {
+  /** The image has its name from them. */
+  readonly parts: readonly string[];
+  files(): Promise<readonly TarEntry[]>;
+}
+
+/** Undefined: not all of it is installed. */
+async function installedHere(needs: readonly NeededProgram[]): Promise<Installed | undefined> {
+  if (!needs.some(isForeign)) {
+    const packages = await installedPackages(packagesOf(needs));
+    if (packages === undefined) return undefined;
+    const parts = packages.map((each) => `${each.name} ${each.version}`);
+    return { parts, files: () => filesOf(packages) };
+  }
+  const programs = needs.flatMap((need) => findProgram(need) ?? []);
+  if (programs.length < needs.length) return undefined;
+  const parts = programs.map((path) => `${path} ${statSync(path).mtimeMs}`);
+  return { parts, files: () => withLibraries(programs) };
+}
+
+function packagesOf(needs: readonly NeededProgram[]): readonly string[] {
+  return [...new Set(needs.map((need) => need.package))];
+}
+
+/** Debian does not have it. */
+function isForeign({ from }: NeededProgram): boolean {
+  return from !== undefined;
+}
+
+/** Raise it when the same parts give another image. */
+const RECIPE = 1;
+const CHANGE = `LABEL ${LABEL.image}=system`;
+
+async function copy(
+  engine: Engine,
+  tag: string,
+  needs: readonly NeededProgram[],
+  installed: Installed,
+): Promise<void> {
+  const programs = needs.map(findProgram);
+  const folders = new Set(programs.flatMap((path) => (path === undefined ? [] : [dirname(path)])));
+  const files = [...skeleton(), ...mergedFolders(), ...(await installed.files())];
+  await importFiles(engine, tag, files, [CHANGE, `ENV PATH=${[...folders, PATH].join(':')}`]);
+}
+
+async function install(
+  engine: Engine,
+  tag: string,
+  needs: readonly NeededProgram[],
+  onStep: OnStep,
+): Promise<void> {
+  const packages = packagesOf(needs).join(' ');
+  const mend = `On this machine: ${installLine(needs)}. Or name an image: --image REF.`;
+  if (needs.some(isForeign))
+    throw new UserError(`there is no image with ${packages}, and Debian does not have it.`, mend);
+  const base = await ensureBase(engine, onStep);
+  onStep(`image: apt-get install ${packages}`);
+  const text = dockerfile(base, packages, needs);
+  await build(engine, tag, 'system', text).catch((error: Error) => {
+    throw new UserError(
+      `there is no image with ${packages}, and none can be made: ${error.message}.`,
+      mend,
+    );
+  });
+}
+
+/** Folders that are known only by a pattern are looked up in the image, and linked from `/opt/programs`. */
+export function dockerfile(
+  base: string,
+  packages: string,
+  needs: readonly NeededProgram[],
+): string {
+  const patterns = [...new Set(needs.flatMap(({ folders = [] }) => folders))];
+  const links = patterns.map(
+    (pattern, i) =>
+      `for at in ${pattern}; do [ ! -d "$at" ] || ln -sfn "$at" /opt/programs/${i}; done`,
+  );
+  return `FROM ${base}
+RUN apt-get update \\
+ && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends ${packages} \\
+ && rm -rf /var/lib/apt/lists/*
+RUN mkdir -p /opt/programs; ${links.join('; ')}
+ENV PATH=${[...patterns.map((_, i) => `/opt/programs/${i}`), PATH].join(':')}
+`;
+}

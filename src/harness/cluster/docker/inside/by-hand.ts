@@ -1,0 +1,17 @@
+/**
+ * Entry of a replica's container that was started by hand (`docker/compose.yaml`). Such a container is always started
+ * with the same flags, so this drops `--bootstrap` once the data folder is in use, and then runs the replica.
+ */
+import { existsSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+
+const args = process.argv.slice(2);
+const data = args.find((arg) => arg.startsWith('--data='))?.slice('--data='.length) ?? '/data';
+const started = existsSync(`${data}/incarnation`);
+const kept = args.filter((arg) => !(started && arg === '--bootstrap'));
+const replica = fileURLToPath(new URL('../../../../kv/server/main.js', import.meta.url));
+(process as Required<Pick<NodeJS.Process, 'execve'>>).execve(
+  process.execPath,
+  [process.execPath, replica, ...kept],
+  process.env,
+);

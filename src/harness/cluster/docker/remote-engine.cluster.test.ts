@@ -1,0 +1,65 @@
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { listClusters } from '../supervisor/holder-client.ts';
+import { ownStateFolder, processesOf } from '../lab.case.ts';
+import { freshName, inject, once, openContainers, serves, undo } from './lab.case.ts';
+import { findClusters } from './remains.ts';
+import { noSecondEngine, startSecondEngine, type SecondEngine } from './second-engine.case.ts';
+
+const state = ownStateFolder();
+const trouble = noSecondEngine();
+const why = trouble === undefined ? '' : ` (skipped: ${trouble})`;
+
+describe.skipIf(trouble !== undefined)(`an engine on another host${why}`, () => {
+  let second: SecondEngine;
+  beforeAll(async () => {
+    second = await startSecondEngine();
+  });
+  afterAll(async () => {
+    await second?.stop();
+    state.remove();
+  });
+
+  test('runs a cluster that clients reach on loopback and a neighbouring machine cannot reach', async () => {
+    const name = freshName();
+    const system = await openContainers(name, { dockerHost: second.url });
+    try {
+      const [n1] = (await listClusters())[0]?.nodes ?? [];
+      const { host, port } = n1?.listen ?? { host: '', port: 0 };
+      expect(n1?.host).toBe('127.0.0.1');
+      // The first two are controls: the replica listens, and the neighbour is connected to the engine's machine.
+      const reached = await Promise.all([
+        second.reaches('engine', host, port),
+        second.reaches('neighbour', new URL(second.url).hostname, Number(new URL(second.url).port)),
+        second.reaches('neighbour', host, port),
+        second.reaches('neighbour', second.host, port),
+      ]);
+      expect(reached).toEqual([true, true, false, false]);
+      expect(await second.engine.call(['port', `hermes-${name}-n1`])).toBe('');
+      expect(await once(system, 'n1', 'write', 5)).toMatchObject({ type: 'ok' });
+      expect(await once(system, 'n3', 'read', null)).toEqual({ type: 'ok', value: 5 });
+      const links = [
+        ['n1', 'n2'],
+        ['n2', 'n1'],
+      ] as const;
+      const delay = {
+        id: 1,
+        kind: 'messages',
+        shape: 'delay',
+        links,
+        params: { delayMs: 5, percent: 100 },
+      } as const;
+      expect(
+        (await inject(system, { ...delay, links: links.map(([a, b]) => [a, b]) })).error,
+      ).toBeUndefined();
+      await once(system, 'n1', 'write', 6);
+      expect((await undo(system, 1)).counters['messagesDelayed']).toBeGreaterThan(0);
+      expect((await inject(system, { id: 2, kind: 'kill', nodes: ['n2'] })).bitten).toBe(true);
+      expect((await undo(system, 2)).counters['restarted']).toBe(1);
+      expect(await serves(system, 'n2')).toBe(true);
+    } finally {
+      expect(await system.stop()).toEqual({ left: [] });
+    }
+    expect(await findClusters(second.engine)).toEqual([]);
+    expect(processesOf(state.root).filter((pid) => pid !== process.pid)).toEqual([]);
+  });
+});

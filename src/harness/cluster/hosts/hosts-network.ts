@@ -1,0 +1,204 @@
+/**
+ * The network of nodes on several hosts. The link proxies stay on this machine: each link goes from one host to its
+ * proxy here, and from there to the other host, through the ssh connections to both. Where the hosts can give nodes
+ * networks of their own, these have the same addresses as in the netns runtime, and faults on packets work in the
+ * same way.
+ */
+import { connect, type Socket } from 'node:net';
+import { join } from 'node:path';
+import { nodeId } from '../../../base/node-name.ts';
+import type { NodeName } from '../../../base/operation.ts';
+import { SOURCE } from '../docker/image/program-files.ts';
+import { insidePath } from '../docker/inside-paths.ts';
+import type { Address, Network, Outside } from '../testbed/network.ts';
+import { NETNS } from '../netns/addresses.ts';
+import { insideNode } from '../netns/lay-network.ts';
+import { NodePackets } from '../netns/node-packets.ts';
+import { forward } from '../proxy/forward.ts';
+import { LOOPBACK } from '../testbed/loopback.ts';
+import type { OnGroup } from '../testbed/spawn-group.ts';
+import type { FarHost } from './far-host.ts';
+import { HostLine, type Way } from './host-line.ts';
+import type { HostNode } from './host-node.ts';
+import type { AgentEvent } from './inside/agent-calls.ts';
+
+export interface HostsOptions {
+  /** Either all of them give their nodes networks of their own, or none does. */
+  readonly hosts: readonly FarHost[];
+  /** The cluster's folder on this machine. */
+  readonly dir: string;
+  readonly onGroup: OnGroup;
+}
+
+export class HostsNetwork implements Network {
+  readonly kind = 'hosts';
+  readonly packets: NodePackets | string;
+  /** The programs on the hosts, by node. */
+  readonly nodes = new Map<NodeName, HostNode>();
+  readonly #options: HostsOptions;
+  /** True: nodes have networks of their own. */
+  readonly #own: boolean;
+  readonly #ways = new Map<string, Way>();
+  #lines: readonly HostLine[] = [];
+
+  constructor(options: HostsOptions) {
+    this.#options = options;
+    this.#own = options.hosts.every(({ netns }) => netns !== undefined);
+    this.packets = this.#own
+      ? new NodePackets('iptables', {
+          addresses: (node) => NETNS.addresses(node),
+          run: (node, argv, input = '') => this.#run(node, argv, input),
+        })
+      : 'the connections between hosts carry no packets of one node alone';
+  }
+
+  async create(nodes: readonly NodeName[]): Promise<void> {
+    const used = this.#options.hosts.slice(0, nodes.length);
+    const opened = await Promise.allSettled(used.map((host) => this.#open(host)));
+    this.#lines = opened.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []));
+    const failed = opened.find((each) => each.status === 'rejected');
+    if (failed !== undefined) throw failed.reason;
+    await this.#lay(nodes);
+  }
+
+  add(node: NodeName): Promise<void> {
+    return this.#lay([node]);
+  }
+
+  async remove(node: NodeName): Promise<void> {
+    this.nodes.delete(node);
+    await this.empty(node).catch(() => {});
+    if (typeof this.packets === 'string') return;
+    this.packets.forget(node);
+    const own = this.line(node);
+    await Promise.all(
+      this.#lines.map((line) => line.call('clear', { node, own: line === own }).catch(() => {})),
+    );
+  }
+
+  async empty(node: NodeName): Promise<void> {
+    await this.line(node).call('empty', { folder: this.folder(node) });
+  }
+
+  host(node: NodeName): string {
+    return this.#own ? NETNS.node(node) : LOOPBACK;
+  }
+
+  proxy(): undefined {
+    return undefined;
+  }
+
+  /** Replaces the paths of Node and of hermes by those on the host. */
+  command(node: NodeName, argv: readonly string[]): readonly string[] {
+    const { host } = this.line(node);
+    const there = argv.map((word) => {
+      if (word === process.execPath) return host.node;
+      const inside = insidePath(word, SOURCE);
+      return inside === undefined ? word : host.program + inside;
+    });
+    return this.#own ? [...insideNode(node), ...there] : there;
+  }
+
+  outside(node: NodeName): Outside {
+    return { dataDir: this.folder(node) };
+  }
+
+  async peerPorts(nodes: readonly NodeName[]): Promise<readonly number[] | undefined> {
+    if (this.#own) return undefined;
+    return Promise.all(
+      nodes.map(async (node) => {
+        const [port] = await this.line(node).call('ports', { count: 1 });
+        return port as number;
+      }),
+    );
+  }
+
+  async door(from: NodeName, to: NodeName, port: number): Promise<Address> {
+    const way = `${from}>${to}`;
+    const host = this.#own ? NETNS.proxy(to) : LOOPBACK;
+    this.#ways.set(way, () => connect({ host: LOOPBACK, port, noDelay: true }));
+    return { host, port: await this.line(from).call('listen', { host, port: 0, way }) };
+  }
+
+  async publish(node: NodeName, ports: readonly number[]): Promise<void> {
+    const others = this.#lines.filter((line) => line !== this.line(node));
+    const host = this.host(node);
+    const opened = ports.flatMap((port) => {
+      const way = `${node}:${port}`;
+      this.#ways.set(way, (by) => this.dial(node, port, this.#nodeAt(by)));
+      return others.map((line) => line.call('listen', { host, port, way }));
+    });
+    await Promise.all(opened);
+  }
+
+  dial(node: NodeName, port: number, from?: NodeName): Socket {
+    const source = this.#own && from !== undefined && { localAddress: NETNS.proxy(from) };
+    return this.line(node).dial({ host: this.host(node), port, ...source });
+  }
+
+  forward(client: Socket, node: NodeName, port: number): void {
+    forward(client, [() => this.dial(node, port)]);
+  }
+
+  async destroy(): Promise<readonly string[]> {
+    await Promise.all(this.#lines.map((line) => line.close()));
+    return [];
+  }
+
+  /** The connection to the host of a node. */
+  line(node: NodeName): HostLine {
+    const line = this.#lines[(nodeId(node) ?? 0) % this.#lines.length];
+    if (line === undefined) throw new Error('there are no hosts yet');
+    return line;
+  }
+
+  /** The node's data folder on its host. */
+  folder(node: NodeName): string {
+    return join(`${this.line(node).folder}.data`, node);
+  }
+
+  async #lay(nodes: readonly NodeName[]): Promise<void> {
+    if (!this.#own) return;
+    await Promise.all(
+      this.#lines.map((line) => {
+        const own = nodes.filter((node) => this.line(node) === line);
+        const others = nodes.filter((node) => this.line(node) !== line);
+        return line.call('lay', { own, others });
+      }),
+    );
+  }
+
+  /** Runs a command in the network of a node. Does nothing if the host is gone. */
+  async #run(node: NodeName, argv: readonly string[], input: string): Promise<string> {
+    const line = this.line(node);
+    if (line.gone) return '';
+    const name = line.host.netns?.iptables ?? 'iptables';
+    const there = argv.map((word, i) => (i === 0 ? word.replace(/^iptables/, name) : word));
+    return line.call('run', { argv: [...insideNode(node), ...there], input });
+  }
+
+  #nodeAt(address: string | undefined): NodeName | undefined {
+    return [...this.nodes.keys()].find((node) => this.#own && NETNS.node(node) === address);
+  }
+
+  #open(host: FarHost): Promise<HostLine> {
+    const { dir, onGroup } = this.#options;
+    return HostLine.open(host, {
+      dir,
+      onGroup,
+      ways: this.#ways,
+      onEvent: (event) => this.#hear(event),
+      onGone: (why) => this.#lost(host, why),
+    });
+  }
+
+  #hear(event: AgentEvent): void {
+    if ('exit' in event) this.nodes.get(event.exit.node)?.exited(event.exit);
+    else this.nodes.get(event.node)?.wrote(event.log);
+  }
+
+  #lost({ name }: FarHost, why: string): void {
+    for (const node of this.nodes.values())
+      if (this.line(node.node).host.name === name) node.lose(name, why);
+  }
+}

@@ -1,0 +1,169 @@
+/** Replicas on three machines made of namespaces, reached by ssh as a user's would be. */
+import { readdirSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import { afterAll, describe, expect, test } from 'vitest';
+import type { FaultReport, Link } from '../../nemesis/fault.ts';
+import { conforms, type Subject } from '../../target.case.ts';
+import type { System, SystemEvent, Target } from '../../target.ts';
+import { examineHosts } from '../../../cli/doctor/hosts.ts';
+import { eventually, ownStateFolder, processesNaming, processesOf } from '../lab.case.ts';
+import { runtimeOf } from '../runtimes.ts';
+import { clusterNames } from '../state/state-folder.ts';
+import { replicaTarget } from '../../../kv/target/replica.ts';
+import { expectRootDropped } from '../testbed/drop-root.case.ts';
+import { buildOnHosts } from './far-build.ts';
+import { type Machines, noMachines, startMachines } from './machines.case.ts';
+
+const HOSTS = ['m1', 'm2', 'm3'];
+const why = noMachines();
+const state = ownStateFolder();
+const machines =
+  why === undefined ? await startMachines(HOSTS) : (undefined as unknown as Machines);
+if (why === undefined) process.env['PATH'] = [machines.bin, process.env['PATH']].join(delimiter);
+afterAll(async () => {
+  if (why === undefined) await machines.stop();
+  state.remove();
+});
+
+async function openOn(
+  runtimeName: 'process' | 'netns',
+  hosts: readonly string[],
+  name: string,
+): Promise<System> {
+  const { runtime } = await runtimeOf(runtimeName, { hosts });
+  const settings = {
+    name,
+    nodes: ['n1', 'n2', 'n3'],
+    links: 'proxy',
+    clientTimeoutMs: 1_500,
+  } as const;
+  const target = replicaTarget({ protocol: 'hermes' });
+  return runtime.open(target, settings, () => {}, new AbortController().signal);
+}
+
+/** Pids of what runs on the hosts, and of the tunnels to them; `text`: of those that name it, too. */
+function far(text = ''): number[] {
+  const named = processesNaming(text);
+  return processesNaming('/tmp/hermes-host-').filter((pid) => named.includes(pid));
+}
+
+/** What is still on these hosts, and of the tunnels to any. */
+function onHosts(hosts: readonly string[]): string[] {
+  const files = hosts.flatMap((host) => readdirSync(join(machines.dir, host, 'tmp')));
+  return [...files, ...far().map((pid) => `process ${pid}`)];
+}
+
+/** All links lose packets for a while: what that did. */
+async function loseFor(system: System, ms: number): Promise<FaultReport> {
+  const links = ['n1', 'n2', 'n3'].flatMap((from) =>
+    ['n1', 'n2', 'n3'].filter((to) => to !== from).map((to): Link => [from, to]),
+  );
+  const fault = {
+    id: 1,
+    kind: 'loss',
+    shape: 'steady',
+    atNs: 0,
+    forNs: 0,
+    nodes: [],
+    links,
+  } as const;
+  const first = await new Promise<FaultReport>((done) =>
+    system.inject({ ...fault, params: { percent: 50 } }, done),
+  );
+  expect(first.error).toBeUndefined();
+  await new Promise((resolve) => setTimeout(resolve, ms));
+  return new Promise((done) => system.undo(1, done));
+}
+
+async function subject(): Promise<Subject> {
+  const system = await openOn('process', ['m1', 'm2'], 'conforms-hosts');
+  return {
+    system,
+    crash: async (node) => {
+      const [pid, ...others] = far(`.data/${node}`);
+      expect(others).toEqual([]);
+      process.kill(pid as number, 'SIGKILL');
+    },
+    leftovers: async () => [
+      ...clusterNames(),
+      ...processesOf(state.root).map((pid) => `process ${pid}`),
+      ...onHosts(HOSTS),
+    ],
+  };
+}
+
+conforms({
+  name: 'hosts',
+  open: subject,
+  skips: [{ test: 'loss of packets is counted', why: 'plain processes there have none to lose' }],
+  unavailable: why,
+});
+
+describe.skipIf(why !== undefined)(`hosts${why === undefined ? '' : ` (skipped: ${why})`}`, () => {
+  test('a program with notAsRoot has nothing of root on the host', async () => {
+    await expectRootDropped((await runtimeOf('netns', { hosts: ['m1'] })).runtime);
+    expect(onHosts(['m1'])).toEqual([]);
+  });
+
+  test('plain processes and their forwarded ports listen on loopback alone', async () => {
+    const system = await openOn('process', ['m1', 'm2'], 'listeners');
+    const listeners = ['m1', 'm2'].flatMap((host) =>
+      machines.on(host, 'ss -Hltun').trim().split('\n'),
+    );
+    await system.stop();
+    const addresses = listeners.map((line) => line.split(/\s+/)[4] ?? '');
+    const others = addresses.filter((address) => !address.startsWith('127.0.0.1:'));
+    expect(others).toEqual(['0.0.0.0:22', '0.0.0.0:22']);
+    expect(addresses.length).toBeGreaterThan(others.length);
+  });
+
+  test('in networks of their own nodes lose packets, go with their host, and leave nothing there', async () => {
+    const system = await openOn('netns', HOSTS, 'lost');
+    const session = system.session('n1');
+    await new Promise<void>((up) => session.onUp(up));
+    const { counters } = await loseFor(system, 1_000);
+    expect(counters['packets']).toBeGreaterThan(0);
+
+    const events: SystemEvent[] = [];
+    system.onEvent((event) => events.push(event));
+    machines.kill('m3');
+    expect(await eventually(() => events.length > 0, 15_000)).toBe(true);
+    expect(events).toEqual([expect.objectContaining({ type: 'exit', node: 'n3', lost: 'm3' })]);
+    expect(await new Promise((done) => system.status('n1', done))).toBeDefined();
+
+    // Holder, guardian and ssh at once.
+    for (const pid of processesOf(state.root)) process.kill(pid, 'SIGKILL');
+    expect(await eventually(() => onHosts(['m1', 'm2']).length === 0, 15_000)).toBe(true);
+    await system.stop();
+  });
+
+  test('the build of a foreign system is that of the hosts, or one of them lacks it', async () => {
+    const needing = (program: string): Target => ({
+      ...replicaTarget({ protocol: 'hermes' }),
+      name: 'theirs',
+      needs: [{ program, package: 'some-package' }],
+    });
+    const build = await buildOnHosts(['m1', 'm2'], needing('sh'), undefined);
+    expect(build).toMatchObject({ path: expect.stringMatching(/bin\/sh$/) });
+    const missing = buildOnHosts(['m1', 'm2'], needing('no-such-program'), undefined);
+    await expect(missing).rejects.toMatchObject({
+      message: expect.stringMatching(/^m\d: theirs needs no-such-program/),
+      hint: expect.stringMatching(/^On m\d: apt-get install some-package/),
+    });
+  });
+
+  test('doctor says what each can do, and what is wrong with the others', async () => {
+    expect(await examineHosts(['m1', 'nobody'])).toEqual([
+      expect.objectContaining({ name: 'm1', works: true }),
+      expect.objectContaining({
+        name: 'nobody',
+        works: false,
+        says: expect.stringMatching(/no host/),
+      }),
+    ]);
+  });
+
+  test('a name that nothing has is told at once', async () => {
+    await expect(runtimeOf('process', { hosts: ['nobody'] })).rejects.toThrow(/no host nobody/);
+  });
+});

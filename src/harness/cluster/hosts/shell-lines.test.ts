@@ -1,0 +1,70 @@
+/** The lines that hosts get, typed at the shells of this machine, in a home with an awkward name. */
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { findTool } from '../netns/tool.ts';
+import { agentLine, lookLine, takeLine } from './shell-lines.ts';
+
+const INSIDE = 'opt/hermes/src/harness/cluster/hosts/inside';
+let home: string;
+beforeEach(() => {
+  home = join(mkdtempSync(join(tmpdir(), 'hermes-lines-')), "Zoë's $HOME");
+  mkdirSync(home);
+});
+afterEach(() => rmSync(join(home, '..'), { recursive: true }));
+
+function typed(shell: string, line: string, input?: Buffer): string {
+  const env = { HOME: home, PATH: '/usr/bin:/bin' };
+  return execFileSync(shell, ['-c', line], { encoding: 'utf8', env, ...(input && { input }) });
+}
+
+/** A program in the cache that says how it was started. */
+function install(hash: string, file: string): string {
+  const program = join(home, '.cache/hermes', `program-${hash}`);
+  mkdirSync(join(program, INSIDE), { recursive: true });
+  writeFileSync(join(program, INSIDE, file), 'console.log(JSON.stringify(process.argv.slice(2)));');
+  return program;
+}
+
+const shells = ['sh', 'bash', 'zsh', 'fish', 'tcsh'].filter((name) => findTool(name) !== undefined);
+
+describe.each(shells)('typed at %s', (shell) => {
+  test('what is missing is told, and nothing is made', () => {
+    expect(typed(shell, lookLine('abc', false))).toMatch(
+      /^hermes-lacks \S+ \S+ node=\S* program=\n$/m,
+    );
+    expect(readdirSync(home)).toEqual([]);
+  });
+
+  test('with Node in the cache, the program is started and told where it lies', () => {
+    const program = install('abc', 'look.js');
+    mkdirSync(join(program, '../node-1'));
+    symlinkSync(process.execPath, join(program, '../node-1/node'));
+    expect(JSON.parse(typed(shell, lookLine('abc', false)))).toEqual([program]);
+  });
+
+  test('an archive gets into the cache whole, once, and nothing beside it', () => {
+    writeFileSync(join(home, 'file'), 'x');
+    const packed = execFileSync('tar', ['-czf', '-', '-C', home, 'file']);
+    typed(shell, takeLine('program-1'), packed);
+    typed(shell, takeLine('program-1'), packed);
+    const cache = join(home, '.cache/hermes');
+    expect(readdirSync(cache)).toEqual(['program-1']);
+    expect(readFileSync(join(cache, 'program-1/file'), 'utf8')).toBe('x');
+    expect(() => typed(shell, takeLine('program-2'), Buffer.from('torn'))).toThrow(/tar|gzip/);
+    expect(readdirSync(cache)).toEqual(['program-1']);
+  });
+
+  test('the agent gets its folder, which is gone after it', () => {
+    const program = install('abc', 'agent.js');
+    const folder = join(home, '../run');
+    mkdirSync(folder);
+    expect(
+      JSON.parse(typed(shell, agentLine({ name: 'm1', node: process.execPath, program }, folder))),
+    ).toEqual([folder]);
+    expect(existsSync(folder)).toBe(false);
+  });
+});

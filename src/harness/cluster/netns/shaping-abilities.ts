@@ -1,0 +1,119 @@
+/**
+ * Tries which link faults a kernel can do to packets and connections. Packets are those of the loopback interface of
+ * one node, which no traffic of the cluster passes. Everything is removed again.
+ */
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { NodeName } from '../../../base/operation.ts';
+import type { IptablesName } from './fault-rules.ts';
+import { disciplineOf } from './shaping.ts';
+import type { Site } from './site.ts';
+import { tool } from './tool.ts';
+
+/** How long a killed connection may take to end, in ms. */
+const KILLED_MS = 500;
+
+/**
+ * True: packets of a single link can be delayed, reordered, corrupted and repeated, by netem behind the classes of
+ * htb.
+ */
+export function tryNetem(site: Site, node: NodeName): Promise<true | string> {
+  const delay = disciplineOf({ type: 'delay', delayMs: 1, jitterMs: 0, distribution: 'uniform' });
+  return tryBehindClasses(site, node, delay, 'sch_netem');
+}
+
+/** True: the rate of a single link can be limited, by tbf behind the classes of htb. */
+export function tryRate(site: Site, node: NodeName): Promise<true | string> {
+  return tryBehindClasses(site, node, disciplineOf({ type: 'rate', kbit: 1000 }), 'sch_tbf');
+}
+
+/** True: packets can be sent twice by an iptables rule. */
+export async function tryCopies(
+  site: Site,
+  iptables: IptablesName,
+  node: NodeName,
+): Promise<true | string> {
+  const match = ['-d', '192.0.2.1', '-m', 'owner', '--socket-exists'];
+  const rule = ['OUTPUT', ...match, '-j', 'TEE', '--gateway', '192.0.2.1'];
+  return tryWith('xt_TEE with xt_owner', async () => {
+    await site.run(node, [iptables, '-w', '5', '-A', ...rule]);
+    expectIn(await site.run(node, [iptables, '-S', 'OUTPUT']), 'TEE');
+    await site.run(node, [iptables, '-w', '5', '-D', ...rule]);
+  });
+}
+
+/** Kills a TCP connection of this process with itself. Throws an error with the text `stays` if it stays open. */
+export async function tryDisconnect(host: string, stays: string): Promise<void> {
+  const server = createServer((socket) => socket.on('error', () => {}));
+  server.listen(0, host);
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo;
+  const socket = connect(port, host);
+  try {
+    await once(socket, 'connect');
+    socket.on('error', () => {});
+    const closed = new Promise((resolve) => socket.once('close', () => resolve(true)));
+    await tool(['ss', '-HKtn', `( dst ${host} and dport = :${port} )`]);
+    const ended = await Promise.race([closed, sleep(KILLED_MS, false, { ref: false })]);
+    if (ended === false) throw new Error(stays);
+  } finally {
+    socket.destroy();
+    server.close();
+  }
+}
+
+function tryBehindClasses(
+  site: Site,
+  node: NodeName,
+  what: string,
+  module: string,
+): Promise<true | string> {
+  const lines = [
+    'qdisc add dev lo root handle 1: htb',
+    'class add dev lo parent 1: classid 1:10 htb rate 1gbit quantum 60000',
+    `qdisc add dev lo parent 1:10 handle 10: ${what}`,
+    'filter add dev lo parent 1: protocol ip prio 1 u32 match ip dst 192.0.2.1/32 flowid 1:10',
+  ];
+  return tryWith(module, async () => {
+    try {
+      await site.run(node, ['tc', '-batch', '-'], `${lines.join('\n')}\n`);
+      const kind = what.split(' ')[0] as string;
+      expectIn(await site.run(node, ['tc', 'qdisc', 'show', 'dev', 'lo']), kind);
+    } finally {
+      // Not there if the first line failed.
+      await site.run(node, ['tc', 'qdisc', 'del', 'dev', 'lo', 'root']).catch(() => {});
+    }
+  });
+}
+
+/** Needed because at a node without a network every command succeeds and prints nothing. */
+function expectIn(said: string, what: string): void {
+  if (!said.includes(what)) throw new Error(`the node has no network now on which to try ${what}`);
+}
+
+/** True: a later try may give another answer. Only a missing kernel module is final. */
+export function isPassing(answer: true | string): boolean {
+  return answer !== true && !answer.startsWith(NO_SUCH);
+}
+
+const NO_SUCH = 'the kernel has no ';
+
+/** How tc and iptables report a missing kernel module: they do not know the kind or match. */
+const NO_MODULE =
+  /kind is unknown|No chain\/target\/match|Extension .* is not supported|missing kernel module/i;
+
+async function tryWith(module: string, work: () => Promise<void>): Promise<true | string> {
+  const said = await attempt(work);
+  return said !== true && NO_MODULE.test(said) ? `${NO_SUCH}${module}` : said;
+}
+
+/** True: it works; else the error. */
+export async function attempt(work: () => Promise<unknown>): Promise<true | string> {
+  try {
+    await work();
+    return true;
+  } catch (error) {
+    return (error as Error).message;
+  }
+}

@@ -1,0 +1,61 @@
+import { expect, test } from 'vitest';
+import type { Outcome, Value } from '../../base/operation.ts';
+import type { Target } from '../target.ts';
+import { nodesAt, openAt } from './open-at.ts';
+
+/** One map behind all addresses. */
+function mapTarget(): Target {
+  const map = new Map<number, Value>();
+  return {
+    name: 'map',
+    operations: ['read', 'write'],
+    ports: [],
+    ready: async () => {},
+    connect: async () => ({
+      invoke: async ({ f, key, value }) => {
+        if (f === 'write') map.set(key, value);
+        return f === 'write' ? value : (map.get(key) ?? null);
+      },
+      close: async () => {},
+    }),
+  };
+}
+
+test('nodes are those of the addresses, in their order', () => {
+  const nodes = nodesAt('10.0.0.1:2379, [::1]:80', 'r', { ports: [] });
+  expect(nodes.map(({ name, host, port }) => [name, host, port])).toEqual([
+    ['n1', '10.0.0.1', 2379],
+    ['n2', '::1', 80],
+  ]);
+  expect(nodes[0]?.places?.[1]).toMatchObject({
+    name: 'n2',
+    outside: '::1',
+    ports: { client: 80 },
+  });
+});
+
+test.each(['here', 'a:0', 'a:99999', ':80', 'a:80,'])('%s is not an address', (text) => {
+  expect(() => nodesAt(text, 'r', {})).toThrow('expected host:port');
+});
+
+test('clients work with them, faults are refused, and a stop leaves them alone', async () => {
+  const target = mapTarget();
+  const infos = nodesAt('a:1,b:2', 'r', target);
+  const system = await openAt(infos, target, 1_000, new AbortController().signal);
+  const ask = (node: string, f: string, value: Value): Promise<Outcome> =>
+    new Promise((resolve) => {
+      const session = system.session(node);
+      session.onUp(() => session.submit({ f, key: 1, value }, resolve));
+    });
+  expect(await ask('n1', 'write', 7)).toEqual({ type: 'ok', value: 7 });
+  expect(await ask('n2', 'read', null)).toEqual({ type: 'ok', value: 7 });
+  expect(system.capabilities.kill).toContain('somebody else started the nodes');
+  expect(await system.stop()).toEqual({ left: [expect.stringContaining('no teardown()')] });
+});
+
+test('who does not answer is named', async () => {
+  const target = { ...mapTarget(), ready: () => Promise.reject(new Error('refused')) };
+  const infos = nodesAt('a:1', 'r', target);
+  const late = AbortSignal.timeout(100);
+  await expect(openAt(infos, target, 1_000, late)).rejects.toThrow(/timeout/);
+});

@@ -1,0 +1,249 @@
+/**
+ * Starts a cluster, step by step, each with a time limit: holder, network, programs, ready, set-up. When a step
+ * fails, or the caller gives up, everything is taken down before the error is thrown.
+ */
+import { resolve } from 'node:path';
+import { randomInt } from 'node:crypto';
+import { aborted } from '../../base/aborted.ts';
+import { targetError } from '../../base/client-error.ts';
+import { plural } from '../../base/figures.ts';
+import type { NodeName } from '../../base/operation.ts';
+import { UserError } from '../../base/user-error.ts';
+import type { NodeInfo, Runtime, RuntimeOptions, Target } from '../target.ts';
+import { ClusterSystem } from './cluster-system.ts';
+import type { HolderConfig } from './supervisor/holder-config.ts';
+import { holderOf, startHolder } from './supervisor/holder-client.ts';
+import { inTime } from './in-time.ts';
+import { clusterDir, FILES } from './state/state-folder.ts';
+import { programsOf } from '../target/programs-of.ts';
+import { framesOf, secretOf, specOf } from '../target/target-spec.ts';
+import type { Programs } from './testbed/testbed.ts';
+import { setUp } from './target-hooks.ts';
+import { untilReady } from './until-ready.ts';
+
+/** Limits of the steps, in ms: far above what they take, since a machine may have much else to do. */
+const LIMIT = { network: 30_000, start: 30_000, ready: 60_000 } as const;
+/** How often to try a start if a port turns out to be taken. */
+const TRIES = 3;
+
+/** What a runtime found out about this machine. */
+export type Ability = Pick<
+  HolderConfig,
+  'runtime' | 'capabilities' | 'privilege' | 'iptables' | 'docker' | 'hosts'
+>;
+
+const WHERE = { process: 'on loopback', netns: 'namespaces', docker: 'containers' } as const;
+
+/** Matches how Node and the built-in replica report that a port is in use. */
+const PORT_TAKEN = /EADDRINUSE|port \d+ on \S+ is taken/;
+
+/** A port was free when it was chosen and taken when it was used. */
+class PortLost extends Error {}
+
+/** `find`: finds out what this machine can do for clusters with such links, and says what takes long. */
+export function runtimeBy(
+  name: string,
+  find: (
+    target: Target,
+    links: RuntimeOptions['links'],
+    onStep: (text: string) => void,
+  ) => Ability | Promise<Ability>,
+): Runtime {
+  return {
+    name,
+    probe: async (target) => (await find(target, 'proxy', sayOnStderr)).capabilities,
+    open: async (target, options, onPhase, signal) =>
+      openCluster(await find(target, options.links, onPhase), target, options, onPhase, signal),
+  };
+}
+
+export function sayOnStderr(text: string): void {
+  process.stderr.write(`${text}\n`);
+}
+
+/** Throws a `UserError` that names node and step. */
+async function openCluster(
+  ability: Ability,
+  target: Target,
+  options: RuntimeOptions,
+  onPhase: (phase: string) => void,
+  signal: AbortSignal,
+): Promise<ClusterSystem> {
+  if (process.platform === 'win32') {
+    throw new UserError(
+      'clusters need Linux or macOS.',
+      'On Windows use WSL; histories can be checked here: hermes check',
+    );
+  }
+  for (let attempt = 1; ; attempt++) {
+    const config = configOf(ability, target, options, attempt === 1 ? 0 : randomInt(1, 40));
+    try {
+      return await open(config, target, options, onPhase, signal);
+    } catch (error) {
+      if (!(error instanceof PortLost)) throw error;
+      if (attempt === TRIES) throw new UserError(error.message);
+    }
+  }
+}
+
+/**
+ * A cluster that runs already, as a `System` whose `stop` leaves it running. `run`: prefix for the keys of its
+ * clients.
+ */
+export async function attachCluster(
+  name: string,
+  target: Target,
+  clientTimeoutMs?: number,
+  run?: string,
+): Promise<ClusterSystem> {
+  const client = await holderOf(name);
+  const { nodes, capabilities } = await client.call('describe', {});
+  await client.call('events', {});
+  return new ClusterSystem({
+    client,
+    own: undefined,
+    target,
+    infos: run === undefined ? nodes : nodes.map((node) => ({ ...node, run })),
+    capabilities,
+    clientTimeoutMs,
+  });
+}
+
+async function open(
+  config: HolderConfig,
+  target: Target,
+  options: RuntimeOptions,
+  onPhase: (phase: string) => void,
+  signal: AbortSignal,
+): Promise<ClusterSystem> {
+  const count = options.nodes.length;
+  const where = config.hosts?.map(({ name }) => name).join(', ');
+  onPhase(`network, ${count} ${where === undefined ? WHERE[config.runtime] : `on ${where}`}`);
+  const own = await startHolder(config);
+  let system: ClusterSystem | undefined;
+  const giveUp = aborted(signal);
+  giveUp.catch(() => {});
+  try {
+    const { client } = own;
+    await client.call('events', {});
+    const infos = await within(LIMIT.network, 'the network', giveUp, client.call('prepare', {}));
+    system = new ClusterSystem({
+      client,
+      own,
+      target,
+      infos,
+      capabilities: config.capabilities,
+      clientTimeoutMs: options.clientTimeoutMs,
+    });
+    onPhase(`${plural(count, 'replica')} serving`);
+    const died = deaths(system);
+    const stop = Promise.race([giveUp, died]);
+    stop.catch(() => {});
+    const all = Object.fromEntries(
+      infos.map((info) => [info.name, programs(target, info, options.nodes)]),
+    );
+    await within(
+      LIMIT.start,
+      'starting the programs',
+      stop,
+      client.call('start', { programs: all }),
+    );
+    await allReady(target, infos, stop);
+    if (target.setup !== undefined) {
+      onPhase('set-up');
+      await Promise.race([setUp(target, infos), stop]);
+    }
+    if (options.detached) await system.keep();
+    return system;
+  } catch (error) {
+    if (system === undefined) {
+      await own.client.call('down', {}).catch(() => {});
+      own.client.close();
+      own.end();
+      await own.gone;
+    } else await system.stop();
+    // Another process may take a port while the network is being prepared.
+    if (options.basePort === undefined && PORT_TAKEN.test((error as Error).message))
+      throw new PortLost((error as Error).message);
+    throw error;
+  }
+}
+
+function programs(target: Target, info: NodeInfo, founders: readonly NodeName[]): Programs {
+  try {
+    return programsOf(target, info, founders);
+  } catch (error) {
+    throw targetError('program', error);
+  }
+}
+
+function configOf(
+  ability: Ability,
+  target: Target,
+  options: RuntimeOptions,
+  skipBlocks: number,
+): HolderConfig {
+  const dir = clusterDir(options.name);
+  return {
+    ...ability,
+    name: options.name,
+    dir,
+    nodes: options.nodes,
+    basePort: options.basePort ?? null,
+    skipBlocks,
+    links: linksOf(target, options.links),
+    ports: target.ports,
+    // An absolute path, since the holder runs in another folder.
+    logDir: resolve(options.logDir ?? FILES.logs(dir)),
+    frames: framesOf(target),
+    target: specOf(target),
+    secret: secretOf(target),
+  };
+}
+
+/** The nodes of a target with `ports` always talk directly, without link proxies. */
+export function linksOf(
+  { ports }: Pick<Target, 'ports'>,
+  asked: RuntimeOptions['links'] = 'proxy',
+): RuntimeOptions['links'] {
+  return ports === undefined ? asked : 'direct';
+}
+
+/** Rejects when a program ends before the cluster is up. */
+function deaths(system: ClusterSystem): Promise<never> {
+  return new Promise((_, reject) => {
+    system.onEvent((event) => {
+      if (event.type === 'gone') reject(new Error([event.text, ...event.log].join('\n  ')));
+      if (event.type !== 'exit') return;
+      const how = event.signal === null ? `code ${event.code}` : event.signal;
+      const said = event.log.join('\n  ');
+      const text = `${event.node} ended before it was ready (${how})${said === '' ? '.' : ':'}`;
+      reject(PORT_TAKEN.test(said) ? new PortLost(text) : new UserError(text, said));
+    });
+  });
+}
+
+async function allReady(
+  target: Target,
+  infos: readonly NodeInfo[],
+  stop: Promise<never>,
+): Promise<void> {
+  const late = AbortSignal.timeout(LIMIT.ready);
+  const ready = infos.map(async (info) => {
+    try {
+      await untilReady(target, info, late);
+    } catch (error) {
+      if (error instanceof UserError) throw error;
+      throw new UserError(
+        `${info.name} did not get ready within ${LIMIT.ready / 1000} s.`,
+        (error as Error).message,
+      );
+    }
+  });
+  await Promise.race([Promise.all(ready), stop]);
+}
+
+function within<T>(ms: number, step: string, stop: Promise<never>, work: Promise<T>): Promise<T> {
+  const late = (): Error => new UserError(`${step} took longer than ${ms / 1000} s.`);
+  return inTime(ms, Promise.race([work, stop]), late);
+}

@@ -1,0 +1,25 @@
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { FaultEngine } from '../../nemesis/engine.ts';
+import { faultOf, Lab } from '../../nemesis/place.case.ts';
+import { StandingFaults } from './standing-faults.ts';
+
+let dir = '';
+beforeEach(() => void (dir = mkdtempSync(join(tmpdir(), 'hermes-faults-'))));
+afterEach(() => rmSync(dir, { recursive: true }));
+
+test('a fault that is on stays so when another run asks for one of the same number', async () => {
+  const file = join(dir, 'faults.json');
+  const faults = new StandingFaults(new FaultEngine(new Lab()), file, new AbortController().signal);
+  const [first, second] = [{}, {}];
+  const pause = faultOf(1, { kind: 'pause', nodes: ['n1'] });
+  expect(await faults.inject(pause, first)).toMatchObject({ bitten: true });
+  expect(await faults.inject(pause, second)).toMatchObject({ error: 'fault 1 is on already' });
+  await faults.runGone(second);
+  expect(faults.list).toEqual([pause]);
+  expect(JSON.parse(readFileSync(file, 'utf8'))).toEqual([pause]);
+  await faults.runGone(first);
+  expect(faults.list).toEqual([]);
+});

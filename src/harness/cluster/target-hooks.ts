@@ -1,0 +1,73 @@
+/** Calls a target's `setup` and `teardown` with a timeout, and attributes their errors to the target. */
+import { outcomeOfAnswer } from '../../base/answer.ts';
+import { describeError, targetError } from '../../base/client-error.ts';
+import { UserError } from '../../base/user-error.ts';
+import type { NodeInfo, Target } from '../target.ts';
+import { inTime } from './in-time.ts';
+
+const SETUP_TIMEOUT_MS = 60_000;
+const TEARDOWN_TIMEOUT_MS = 30_000;
+
+/** Throws a `UserError` if `setup` throws or times out. */
+export async function setUp(
+  target: Target,
+  nodes: readonly NodeInfo[],
+  timeoutMs: number = SETUP_TIMEOUT_MS,
+): Promise<void> {
+  const signal = AbortSignal.timeout(timeoutMs);
+  const timeout = (): UserError =>
+    new UserError(
+      `the setup() of the target ${target.name} did not finish within ${timeoutMs / 1000} s.`,
+      'Check what it waits for: ready() had succeeded on every node.',
+    );
+  try {
+    await inTime(timeoutMs, Promise.resolve(target.setup?.(nodes, signal)), timeout);
+  } catch (error) {
+    throw signal.aborted ? timeout() : targetError('setup', error);
+  }
+}
+
+/** Returns a description of what is left if the data could not be removed. It never throws. */
+export async function tearDown(target: Target, nodes: readonly NodeInfo[]): Promise<string[]> {
+  const left = (why: string): string[] => [`the data of the run ${nodes[0]?.run}: ${why}`];
+  if (target.teardown === undefined) return left('the target has no teardown()');
+  try {
+    const done = target.teardown(nodes, AbortSignal.timeout(TEARDOWN_TIMEOUT_MS));
+    await inTime(TEARDOWN_TIMEOUT_MS, done, () => new Error('timeout'));
+    return [];
+  } catch (error) {
+    return left(`teardown() failed (${describeError(error)})`);
+  }
+}
+
+/** Gives a target that has `delete` but no `teardown` one that deletes every key its clients have used. */
+export function withDefaultTeardown(target: Target): Target {
+  if (target.teardown !== undefined || !target.operations.includes('delete')) return target;
+  const keys = new Set<number>();
+  return {
+    ...target,
+    async connect(node, signal) {
+      const client = await target.connect(node, signal);
+      return {
+        ...(client.closed !== undefined && { closed: client.closed }),
+        close: () => client.close(),
+        invoke(op, timeout) {
+          keys.add(op.key);
+          return client.invoke(op, timeout);
+        },
+      };
+    },
+    async teardown([node], signal) {
+      const client = await target.connect(node as NodeInfo, signal);
+      try {
+        for (const key of keys) {
+          const op = { f: 'delete', key, value: null };
+          const outcome = outcomeOfAnswer(op, await client.invoke(op, signal));
+          if (outcome.type !== 'ok') throw new Error(outcome.error);
+        }
+      } finally {
+        await client.close();
+      }
+    },
+  };
+}

@@ -1,0 +1,97 @@
+/** Faults on links between real nodes: the kernel strikes packets, or the link proxy strikes frames. */
+import type { Fault, Link } from '../../nemesis/fault.ts';
+import { onLink } from '../../nemesis/kinds.ts';
+import type { PacketEffect } from '../../nemesis/link-effects.ts';
+import type { Counters } from '../../nemesis/place.ts';
+import type { Links } from './links.ts';
+import type { PacketFaults } from './network.ts';
+
+const NO_PROXY = 'the links run without the link proxy';
+
+/** Ends a fault that is on. */
+type Undo = () => Promise<Calmed>;
+
+/**
+ * What a fault did. `sure`: nobody counts the packets that were struck, but there was so much traffic that some
+ * certainly were.
+ */
+export interface Calmed {
+  readonly counters: Counters;
+  readonly sure?: boolean;
+}
+
+export class LinkFaults {
+  readonly #proxy: Links | undefined;
+  readonly #packets: PacketFaults | string;
+  readonly #on = new Map<number, Undo>();
+
+  /** `packets`: a string says why packets of a single link cannot be struck. */
+  constructor(proxy: Links | undefined, packets: PacketFaults | string) {
+    this.#proxy = proxy;
+    this.#packets = packets;
+  }
+
+  /** Strikes packets if the kernel can do it, else frames. Rejects if neither works. */
+  async disturb(fault: Fault): Promise<void> {
+    const { id, kind, shape, links } = fault;
+    const effects = links.flatMap(([from, to]) => onLink(fault, from, to) ?? []);
+    const [effect] = effects;
+    if (links.length === 0) throw new Error('it names no links');
+    if (effect === undefined) throw new Error(`nothing here can carry out "${kind}:${shape}"`);
+    const { packets, frames } = effect;
+    const why = packets && (await this.#unable(packets, links));
+    // Dropping the packets of one direction also stops the other one, since TCP gets no acknowledgements. Only the
+    // proxy can cut a single direction.
+    const oneWay = effects.some((each) => each.frames?.kind === 'mute');
+    if (packets !== undefined && why === undefined && !(oneWay && this.#proxy !== undefined))
+      this.#on.set(id, await this.#strike(fault, packets));
+    else if (frames === undefined) throw new Error(why);
+    else if (this.#proxy === undefined)
+      throw new Error(why === undefined ? NO_PROXY : `${why}, and ${NO_PROXY}`);
+    else {
+      const proxy = this.#proxy;
+      await proxy.apply(fault);
+      this.#on.set(id, async () => ({ counters: await proxy.undo(id) }));
+    }
+  }
+
+  /** Ends a fault. If this rejects, the fault is still on. */
+  async calm(id: number): Promise<Calmed> {
+    const calmed = await this.#on.get(id)?.();
+    this.#on.delete(id);
+    return calmed ?? { counters: {} };
+  }
+
+  /** Resets the connections between the ends of the links. Returns how many. */
+  async reset(links: readonly Link[]): Promise<number> {
+    if (this.#proxy !== undefined) return this.#proxy.disconnect(links);
+    if (typeof this.#packets === 'string') throw new Error(NO_PROXY);
+    return this.#packets.disconnect(links);
+  }
+
+  /** Why the effect cannot be applied to packets here; undefined: it can. */
+  async #unable(effect: PacketEffect, [link]: readonly Link[]): Promise<string | undefined> {
+    if (typeof this.#packets === 'string') return this.#packets;
+    if (effect.type === 'cut' || effect.type === 'lose' || link === undefined) return undefined;
+    const able = await this.#packets.can(effect.type, link[0]);
+    return able === true ? undefined : able;
+  }
+
+  async #strike({ id, links }: Fault, effect: PacketEffect): Promise<Undo> {
+    const packets = this.#packets as PacketFaults;
+    await packets.apply(id, links, effect);
+    return async () => {
+      const counters = { ...(await packets.undo(id)) };
+      return { counters, sure: surelyStruck(effect, counters) };
+    };
+  }
+}
+
+/**
+ * For effects whose struck packets nobody counts. True: so many packets passed that some were struck with a
+ * probability of 99.9 %.
+ */
+function surelyStruck(effect: PacketEffect, { packetsExposed = 0 }: Counters): boolean {
+  const share = 'percent' in effect ? effect.percent / 100 : 0;
+  return packetsExposed > 0 && (1 - share) ** packetsExposed < 0.001;
+}

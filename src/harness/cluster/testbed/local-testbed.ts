@@ -1,0 +1,281 @@
+/** A testbed in this process: starts programs, runs the link proxy and applies faults, on any `Network`. */
+import { createServer, type Server, type Socket } from 'node:net';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import type { NodeName } from '../../../base/operation.ts';
+import type { Fault, Link } from '../../nemesis/fault.ts';
+import { forward } from '../proxy/forward.ts';
+import { FILES } from '../state/state-folder.ts';
+import type { Testbed, TestbedConfig, TestbedNode, Place, Programs } from './testbed.ts';
+import { type Calmed, LinkFaults } from './link-faults.ts';
+import { LOOPBACK } from './loopback.ts';
+import type { Address, Network } from './network.ts';
+import type { Links } from './links.ts';
+import type { Exit, MakeNode, NodeHandle } from './node-handle.ts';
+import { NodeProcess } from './node-process.ts';
+import { namedPorts } from './named-ports.ts';
+import type { OnGroup } from './spawn-group.ts';
+
+/** How long a program may take to end by itself, in ms. */
+const GRACE_MS = 500;
+/** Every node of a network namespace or container has its ports to itself. */
+const PEER_PORT = 7000;
+
+interface Node {
+  readonly process: NodeHandle;
+  /** The faults that pause it. */
+  readonly pauses: Set<number>;
+  /** Unix sockets by which its ports can be reached from outside its namespace. */
+  readonly forwards: Server[];
+  programs?: Programs;
+  starts: number;
+  clientPort: number;
+  peerPort: number;
+}
+
+export class LocalTestbed implements Testbed {
+  onExit: (exit: Exit) => void = () => {};
+  onRestart: (node: NodeName) => void = () => {};
+  readonly forward?: NonNullable<Testbed['forward']>;
+  readonly #onGroup: OnGroup;
+  readonly #config: TestbedConfig;
+  readonly #network: Network;
+  readonly #proxy: Links | undefined;
+  readonly #makeNode: MakeNode;
+  readonly #linkFaults: LinkFaults;
+  readonly #nodes = new Map<NodeName, Node>();
+  /** Where the proxies of links listen, by `from>to`. */
+  readonly #doors = new Map<string, Address>();
+  /** Every name that was ever in use. */
+  readonly #named = new Set<NodeName>();
+  #stopped: Promise<readonly string[]> | undefined;
+
+  constructor(
+    config: TestbedConfig,
+    network: Network,
+    proxy: Links | undefined,
+    onGroup: OnGroup = () => {},
+    makeNode: MakeNode = (node, log, onExit) => new NodeProcess(node, log, onExit),
+  ) {
+    this.#config = config;
+    this.#network = network;
+    this.#onGroup = onGroup;
+    this.#proxy = proxy;
+    this.#makeNode = makeNode;
+    for (const node of config.nodes) this.#name(node);
+    this.#linkFaults = new LinkFaults(proxy, network.packets);
+    if (network.forward !== undefined) this.forward = network.forward.bind(network);
+  }
+
+  async prepare(): Promise<readonly Place[]> {
+    const { nodes } = this.#config;
+    await this.#network.create(nodes);
+    await this.#takePeerPorts(nodes);
+    const links = nodes.flatMap((from) => nodes.map((to) => [from, to] as const));
+    await Promise.all(links.map(([from, to]) => this.#link(from, to)));
+    await Promise.all(nodes.map((node, i) => this.#open(node, this.#config.clientPorts[i] ?? 0)));
+    return this.#places();
+  }
+
+  async add(node: NodeName, clientPort: number): Promise<readonly Place[]> {
+    if (this.#stopped !== undefined) throw new Error('the cluster is being stopped');
+    if (this.#named.has(node)) throw new Error(`the name ${node} was used before`);
+    const others = [...this.#nodes.keys()];
+    await this.#network.add(node);
+    this.#name(node);
+    try {
+      await this.#takePeerPorts([node]);
+      const links = others.flatMap((other) => [[other, node] as const, [node, other] as const]);
+      await Promise.all(links.map(([from, to]) => this.#link(from, to)));
+      await this.#open(node, clientPort);
+      return this.#places();
+    } catch (error) {
+      await this.remove(node);
+      throw error;
+    }
+  }
+
+  async remove(node: NodeName): Promise<void> {
+    const its = this.#nodes.get(node);
+    await its?.process.stop(GRACE_MS);
+    this.#nodes.delete(node);
+    for (const link of this.#doors.keys())
+      if (link.split('>').includes(node)) this.#doors.delete(link);
+    this.#proxy?.forget(node);
+    for (const server of its?.forwards ?? []) server.close();
+    await this.#network.remove(node);
+  }
+
+  async start(node: NodeName, programs: Programs): Promise<void> {
+    this.#node(node).programs = programs;
+    await this.#launch(node, programs.first);
+  }
+
+  async restart(node: NodeName): Promise<boolean> {
+    const { programs, process } = this.#nodes.get(node) ?? {};
+    if (programs === undefined || process?.state !== 'down' || process.lost === true) return false;
+    await this.#launch(node, programs.again);
+    this.onRestart(node);
+    return true;
+  }
+
+  async end(node: NodeName): Promise<void> {
+    await this.#nodes.get(node)?.process.stop(GRACE_MS);
+  }
+
+  async empty(node: NodeName): Promise<void> {
+    await this.#network.empty?.(node);
+  }
+
+  async nodes(): Promise<readonly TestbedNode[]> {
+    return [...this.#nodes.values()].map(({ process, starts }) => {
+      const { node, state, pid = null, machine, lost } = process;
+      return {
+        ...{ node, state, pid, starts },
+        ...(machine !== undefined && { machine }),
+        ...(lost === true && { lost }),
+      };
+    });
+  }
+
+  async pause(node: NodeName, fault: number): Promise<boolean> {
+    const { process, pauses } = this.#node(node);
+    pauses.add(fault);
+    try {
+      return await process.hold(true);
+    } catch (error) {
+      pauses.delete(fault);
+      throw error;
+    }
+  }
+
+  async resume(node: NodeName, fault: number): Promise<void> {
+    const its = this.#nodes.get(node);
+    its?.pauses.delete(fault);
+    if (its?.pauses.size === 0) await its.process.hold(false);
+  }
+
+  async kill(node: NodeName): Promise<boolean> {
+    return this.#node(node).process.kill();
+  }
+
+  disturb(fault: Fault): Promise<void> {
+    return this.#linkFaults.disturb(fault);
+  }
+
+  calm(id: number): Promise<Calmed> {
+    return this.#linkFaults.calm(id);
+  }
+
+  reset(links: readonly Link[]): Promise<number> {
+    return this.#linkFaults.reset(links);
+  }
+
+  stop(): Promise<readonly string[]> {
+    this.#stopped ??= this.#stop();
+    return this.#stopped;
+  }
+
+  async #stop(): Promise<readonly string[]> {
+    const nodes = [...this.#nodes.values()];
+    await Promise.all(nodes.map(({ process }) => process.stop(GRACE_MS)));
+    this.#proxy?.close();
+    for (const server of nodes.flatMap(({ forwards }) => forwards)) server.close();
+    return this.#network.destroy();
+  }
+
+  #name(node: NodeName): void {
+    const log = join(this.#config.logDir, `${node}.log`);
+    this.#named.add(node);
+    const process = this.#makeNode(node, log, (exit) => this.onExit(exit));
+    const fresh = { pauses: new Set<number>(), forwards: [], starts: 0, clientPort: 0 };
+    this.#nodes.set(node, { process, peerPort: PEER_PORT, ...fresh });
+  }
+
+  /** Where each node binds and finds all others. */
+  #places(): Place[] {
+    const names = [...this.#nodes.keys()];
+    return [...this.#nodes].map(([node, { clientPort, peerPort }]) => ({
+      node,
+      host: this.#network.host(node),
+      port: clientPort,
+      peerPort,
+      peers: names
+        .filter((peer) => peer !== node)
+        .map((name) => ({ name, ...(this.#doors.get(`${node}>${name}`) ?? this.#real(name)) })),
+      ...(this.#network.outside !== undefined && { outside: this.#network.outside(node) }),
+    }));
+  }
+
+  #node(name: NodeName): Node {
+    const node = this.#nodes.get(name);
+    if (node === undefined) throw new Error(`there is no node ${name}`);
+    return node;
+  }
+
+  async #launch(node: NodeName, program: Programs['first']): Promise<void> {
+    if (this.#stopped !== undefined) throw new Error('the cluster is being stopped');
+    const its = this.#node(node);
+    const { process } = its;
+    // The socket that a killed program left would keep the next one from listening.
+    rmSync(FILES.socket(this.#config.dir, node), { force: true });
+    const argv = this.#network.command(node, [program.command, ...program.args]);
+    await process.start(argv, program);
+    its.starts += 1;
+    const { group } = process;
+    if (group === undefined) return;
+    this.#onGroup(group, true);
+    void process.gone.then(() => this.#onGroup(group, false));
+  }
+
+  async #takePeerPorts(nodes: readonly NodeName[]): Promise<void> {
+    const ports = (await this.#network.peerPorts?.(nodes)) ?? [];
+    for (const [i, port] of ports.entries()) this.#node(nodes[i] as NodeName).peerPort = port;
+  }
+
+  /** Where a node really listens to its peers. */
+  #real(node: NodeName): Address {
+    return { host: this.#network.host(node), port: this.#node(node).peerPort };
+  }
+
+  /** Sets up the proxy of a link, if there are link proxies. */
+  async #link(from: NodeName, to: NodeName): Promise<void> {
+    if (this.#proxy === undefined || from === to) return;
+    const host = this.#network.proxy(to) ?? LOOPBACK;
+    const source = this.#network.proxy(from);
+    const real = this.#real(to);
+    const dial = this.#network.dial && {
+      dial: () => this.#network.dial?.(to, real.port, from) as Socket,
+    };
+    const port = await this.#proxy.listen(from, to, host, { ...real, source, ...dial });
+    const door = await this.#network.door?.(from, to, port);
+    this.#doors.set(`${from}>${to}`, door ?? { host, port });
+  }
+
+  /**
+   * Notes the node's client port. For namespaces, also makes unix sockets by which its ports can be reached
+   * from outside.
+   */
+  async #open(node: NodeName, port: number): Promise<void> {
+    this.#node(node).clientPort = port;
+    const { dir, ports, nodes } = this.#config;
+    const named = Object.values(namedPorts(ports, port, nodes.length));
+    if (this.#proxy === undefined)
+      await this.#network.publish?.(node, [port, this.#real(node).port, ...named]);
+    if (this.#network.kind !== 'netns') return;
+    await this.#forward(node, port, FILES.forward(dir, node));
+    await Promise.all(
+      named.map((each) => this.#forward(node, each, FILES.forward(dir, node, each))),
+    );
+  }
+
+  async #forward(node: NodeName, port: number, path: string): Promise<void> {
+    const host = this.#network.host(node);
+    const server = createServer({ noDelay: true }, (socket) => forward(socket, [{ host, port }]));
+    this.#node(node).forwards.push(server);
+    await new Promise<void>((resolve, reject) => {
+      server.once('error', reject);
+      server.listen(path, resolve);
+    });
+  }
+}

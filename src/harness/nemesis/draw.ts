@@ -1,0 +1,143 @@
+/** How faults choose the nodes and links that they strike. Pure: the random generator is an argument. */
+import type { NodeName } from '../../base/operation.ts';
+import type { Random } from '../../base/random.ts';
+import type { ShapeOfFault } from './kind.ts';
+import type { Draw, Link, Params, Strike } from './strike.ts';
+
+/** All links between two groups of nodes, in both directions. */
+export function cut(left: readonly NodeName[], right: readonly NodeName[]): Link[] {
+  return left.flatMap((a) =>
+    right.flatMap((b): Link[] => [
+      [a, b],
+      [b, a],
+    ]),
+  );
+}
+
+export function ofLinks(links: readonly Link[], nodes: readonly NodeName[] = []): Strike {
+  return { nodes, links, params: {} };
+}
+
+export function ofNodes(nodes: Strike['nodes'], params: Params = {}): Strike {
+  return { nodes, links: [], params };
+}
+
+export function inOrder(some: readonly NodeName[], all: readonly NodeName[]): NodeName[] {
+  return all.filter((node) => some.includes(node));
+}
+
+/** How many of `n` nodes can fail while the others are a majority. */
+export const minority = (n: number): number => Math.floor((n - 1) / 2);
+
+/** Draws pairs of nodes, and strikes the links between them in both directions. */
+export const somePairs: Draw = (random, nodes) => {
+  const pairs = random.shuffle(pairsOf(nodes));
+  if (pairs.length === 0) return undefined;
+  const count = random.between(1, Math.max(1, Math.floor(pairs.length / 2)));
+  return ofLinks(pairs.slice(0, count).flatMap(([a, b]) => cut([a], [b])));
+};
+
+function pairsOf(nodes: readonly NodeName[]): Link[] {
+  return nodes.flatMap((a, i) => nodes.slice(i + 1).map((b): Link => [a, b]));
+}
+
+export const allLinks = (nodes: readonly NodeName[]): Link[] =>
+  pairsOf(nodes).flatMap(([a, b]) => cut([a], [b]));
+
+function pickSome(random: Random, count: number, nodes: readonly NodeName[]): NodeName[] {
+  return inOrder(random.shuffle(nodes).slice(0, count), nodes);
+}
+
+/** Draws as many random nodes as `size` says. */
+function someNodes(size: (random: Random, n: number) => number): Draw {
+  return (random, nodes) => {
+    const count = size(random, nodes.length);
+    return count < 1 || count > nodes.length ? undefined : ofNodes(pickSome(random, count, nodes));
+  };
+}
+
+export const GROUPS = {
+  one: someNodes(() => 1),
+  minority: someNodes((random, n) => (minority(n) < 1 ? 0 : random.between(1, minority(n)))),
+  majority: someNodes((random, n) =>
+    random.between(Math.floor(n / 2) + 1, Math.max(Math.floor(n / 2) + 1, n - 1)),
+  ),
+  all: someNodes((_, n) => n),
+};
+
+/** A shape for each of the groups, which draws what `change` makes of the group. */
+export function perGroup(
+  change: (random: Random, group: Strike) => Strike,
+): Readonly<Record<keyof typeof GROUPS, ShapeOfFault>> {
+  const shape = (group: Draw): ShapeOfFault => ({
+    draw: (random, nodes) => {
+      const struck = group(random, nodes);
+      return struck && change(random, struck);
+    },
+  });
+  return {
+    one: shape(GROUPS.one),
+    minority: shape(GROUPS.minority),
+    majority: shape(GROUPS.majority),
+    all: shape(GROUPS.all),
+  };
+}
+
+/** Draws some nodes, in half of the cases just one, and the parameters for them. */
+export function onSome(params: (random: Random) => Params): Draw {
+  return (random, nodes) => {
+    const count = random.chance(1, 2) ? 1 : random.between(1, nodes.length);
+    return ofNodes(pickSome(random, count, nodes), params(random));
+  };
+}
+
+/** Draws links and the parameters for them: all links, all links of one node, or some single directions. */
+export function onLinks(
+  params: (random: Random, links: readonly Link[], nodes: readonly NodeName[]) => Params,
+): Draw {
+  return (random, nodes) => {
+    const links = someLinks(random, nodes);
+    return links.length === 0
+      ? undefined
+      : { nodes: [], links, params: params(random, links, nodes) };
+  };
+}
+
+/** No links where there is only one node. */
+function someLinks(random: Random, nodes: readonly NodeName[]): Link[] {
+  const all = allLinks(nodes);
+  const how = random.below(4);
+  if (how < 2 || all.length === 0) return all;
+  if (how === 2) {
+    const node = random.pick(nodes);
+    return all.filter(([a, b]) => a === node || b === node);
+  }
+  return random.shuffle(all).slice(0, random.between(1, Math.max(1, Math.ceil(all.length / 2))));
+}
+
+/**
+ * A delay of 5 to 120 ms each way. Half of them are below 20 ms, since slow messages meet fewer races. Delays of up
+ * to 1 s come only where all links share one node: a lease counts from its request, so a majority that is this slow
+ * would lose its lease.
+ */
+export function someDelay(
+  random: Random,
+  links: readonly Link[],
+  nodes: readonly NodeName[],
+): Params {
+  const long = random.chance(1, 4);
+  const delayMs =
+    long && ofMinority(links, nodes) ? random.between(120, 1000) : someDelayMs(random);
+  return { delayMs, jitterMs: random.between(0, Math.min(delayMs, 60)) };
+}
+
+export function someDelayMs(random: Random): number {
+  return random.chance(1, 2) ? random.between(5, 20) : random.between(20, 120);
+}
+
+function ofMinority(links: readonly Link[], nodes: readonly NodeName[]): boolean {
+  const most = minority(nodes.length);
+  if (most < 1) return false;
+  const some = nodes.filter((node) => links.every(([a, b]) => a === node || b === node));
+  return some.length > 0;
+}

@@ -1,0 +1,58 @@
+/**
+ * Clocks of nodes go wrong, by no more than leases allow for: the wall clock is off (`skew`), the monotonic
+ * one jumps (`bump`), runs too fast or too slowly (`drift`), jumps to and fro (`strobe`).
+ */
+import type { Random } from '../../../base/random.ts';
+import { insidePrograms } from '../begin.ts';
+import { onSome } from '../draw.ts';
+import type { KindOfFault } from '../kind.ts';
+
+/** By how much the rate of a clock may be wrong at most for leases to be safe. */
+const MAX_DRIFT_PPM = 2000;
+/**
+ * The largest jump for which leases are safe, in ms: as much as the largest drift adds up to over a lease of 400 ms.
+ */
+const MAX_JUMP_MS = 0.8;
+/** The smallest move of a clock that can be told apart from the time that it takes to read it, in µs. */
+const LEAST_MOVE_US = 50;
+
+const HOUR_MS = 3_600_000;
+
+const eitherWay = (random: Random, x: number): number => (random.chance(1, 2) ? x : -x);
+const jumpMs = (random: Random): number => random.between(100, MAX_JUMP_MS * 1000) / 1000;
+const skewMs = (random: Random): number =>
+  random.chance(1, 2) ? random.between(100, 5000) : random.between(5000, HOUR_MS);
+
+export const clock: KindOfFault = {
+  needs: 'faultPoints',
+  costs: () => 'nothing',
+  proof: { clockMovedUs: LEAST_MOVE_US, wallMovedMs: 1 },
+  breaks: ({ shape, params: { offsetMs = 0, ratePpm = 0 } }) => {
+    if (Math.abs(ratePpm) > MAX_DRIFT_PPM)
+      return `lets a clock drift by ${ratePpm} ppm: leases allow for ${MAX_DRIFT_PPM}`;
+    if (shape !== 'skew' && Math.abs(offsetMs) > MAX_JUMP_MS)
+      return `moves a monotonic clock by ${offsetMs} ms at once: leases allow for ${MAX_JUMP_MS}`;
+    return undefined;
+  },
+  begin: insidePrograms,
+  shapes: {
+    skew: {
+      draw: onSome((random) => ({ offsetMs: eitherWay(random, skewMs(random)) })),
+      inside: ({ offsetMs = 1000 }) => ({ clock: 'skew', offsetMs }),
+    },
+    bump: {
+      draw: onSome((random) => ({ offsetMs: eitherWay(random, jumpMs(random)) })),
+      inside: ({ offsetMs = 0.5 }) => ({ clock: 'jump', offsetMs }),
+    },
+    drift: {
+      draw: onSome((random) => ({
+        ratePpm: eitherWay(random, random.between(MAX_DRIFT_PPM / 4, MAX_DRIFT_PPM - 100)),
+      })),
+      inside: ({ ratePpm = 1000 }) => ({ clock: 'drift', ratePpm }),
+    },
+    strobe: {
+      draw: onSome((random) => ({ offsetMs: jumpMs(random), periodMs: random.between(20, 250) })),
+      inside: ({ offsetMs = 0.5, periodMs = 100 }) => ({ clock: 'strobe', offsetMs, periodMs }),
+    },
+  },
+};

@@ -1,0 +1,104 @@
+/** Groups of nodes that do not hear each other. */
+import type { NodeName } from '../../../base/operation.ts';
+import type { Random } from '../../../base/random.ts';
+import { throughLinks } from '../begin.ts';
+import { cut, inOrder, minority, ofLinks, ofNodes, somePairs } from '../draw.ts';
+import type { KindOfFault } from '../kind.ts';
+import type { Link, Strike } from '../strike.ts';
+import { killOthers, restart } from './restart.ts';
+
+// A link that is listed in both directions is cut; in one direction alone it is mute.
+const cuts = throughLinks(({ links }, from, to) => ({
+  frames: { kind: links.some(([a, b]) => a === to && b === from) ? 'cut' : 'mute' },
+  packets: { type: 'cut' },
+}));
+
+export const partition: KindOfFault = {
+  ...cuts,
+  needs: 'cut',
+  costs: (shape) => (shape === 'restart' ? 'memory' : 'contact'),
+  proof: { framesLost: 1, connectionsRefused: 1, bytesHeld: 1, packets: 1 },
+  *begin(on, at, keeper) {
+    yield* cuts.begin(on, at, keeper);
+    if (on.fault.shape === 'restart') yield* killOthers(on, at, keeper);
+  },
+  shapes: {
+    halves: { draw: (random, nodes) => split(random, nodes, Math.floor(nodes.length / 2)) },
+    one: { draw: (random, nodes) => split(random, nodes, 1) },
+    majority: { draw: majority },
+    'majorities-ring': { draw: majoritiesRing },
+    bridge: { draw: bridge },
+    leader: { draw: leader },
+    'one-way': { draw: oneWay, unsure: true },
+    links: { draw: somePairs },
+    restart: { draw: restart, silences: true, onlyByName: true },
+  },
+};
+
+/** A group of `size` nodes against the rest; `nodes` names the smaller side. */
+function split(random: Random, nodes: readonly NodeName[], size: number): Strike | undefined {
+  if (size < 1 || size >= nodes.length) return undefined;
+  const order = random.shuffle(nodes);
+  const left = inOrder(order.slice(0, size), nodes);
+  const right = inOrder(order.slice(size), nodes);
+  return ofLinks(cut(left, right), left.length <= right.length ? left : right);
+}
+
+/** A random majority stays together; the rest, together too, is cut from it. */
+function majority(random: Random, nodes: readonly NodeName[]): Strike | undefined {
+  return nodes.length < 3
+    ? undefined
+    : split(random, nodes, random.between(1, minority(nodes.length)));
+}
+
+/**
+ * Every node hears from exactly a majority (itself included), and no two hear from the same one. Links are cut in
+ * both directions where a regular graph of that degree exists. With 3 or 7 nodes there is none (an odd number of
+ * nodes of odd degree): the nodes then form a ring, and each stops hearing those that are too far away in it.
+ */
+function majoritiesRing(random: Random, nodes: readonly NodeName[]): Strike | undefined {
+  const n = nodes.length;
+  if (n < 3) return undefined;
+  const ring = random.shuffle(nodes);
+  const heard = Math.floor(n / 2);
+  const reach = Math.floor(heard / 2);
+  const hears = (distance: number): boolean => {
+    if (heard % 2 === 0) return distance <= reach || distance >= n - reach;
+    if (n % 2 === 0) return distance <= reach || distance >= n - reach || distance === n / 2;
+    return distance <= reach + 1 || distance >= n - reach;
+  };
+  const links = ring.flatMap((to, i) =>
+    ring.flatMap((from, j): Link[] => (i === j || hears((j - i + n) % n) ? [] : [[from, to]])),
+  );
+  return ofLinks(links);
+}
+
+/** Two halves that see each other only through one node, which sees all. */
+function bridge(random: Random, nodes: readonly NodeName[]): Strike | undefined {
+  if (nodes.length < 3) return undefined;
+  const [middle, ...rest] = random.shuffle(nodes);
+  const half = Math.floor(rest.length / 2);
+  return ofLinks(cut(rest.slice(0, half), rest.slice(half)), middle === undefined ? [] : [middle]);
+}
+
+/** Whoever leads the membership when the fault begins is cut from all others. */
+function leader(_: Random, nodes: readonly NodeName[]): Strike | undefined {
+  return nodes.length < 2 ? undefined : ofNodes('leader');
+}
+
+/**
+ * One group still hears another, which no longer hears it. In half of the cases each group is a single node. There
+ * may be nodes in neither group.
+ */
+function oneWay(random: Random, nodes: readonly NodeName[]): Strike | undefined {
+  if (nodes.length < 2) return undefined;
+  const order = random.shuffle(nodes);
+  const single = random.chance(1, 2);
+  const size = single ? 1 : random.between(1, nodes.length - 1);
+  const silenced = order.slice(0, size);
+  const deaf = order.slice(size, size + (single ? 1 : random.between(1, nodes.length - size)));
+  return ofLinks(
+    silenced.flatMap((from) => deaf.map((to): Link => [from, to])),
+    inOrder(silenced, nodes),
+  );
+}

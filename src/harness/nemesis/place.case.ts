@@ -1,0 +1,136 @@
+/** A place for tests of faults: processes that die and come back, and a time that goes on by itself. */
+import { nodeId } from '../../base/node-name.ts';
+import type { NodeName, NodeStatus } from '../../base/operation.ts';
+import type { Fault } from './fault.ts';
+import type { Place } from './place.ts';
+import { now, told, type Work } from './work.ts';
+
+const NAMES = ['n1', 'n2', 'n3'];
+
+/** What a node says that is a full member of the latest view, but for `more`. */
+export function status(name: NodeName, more: Partial<NodeStatus> = {}): NodeStatus {
+  return {
+    id: nodeId(name) ?? 0,
+    incarnation: 1,
+    state: 'serving',
+    role: 'full',
+    epoch: 4,
+    members: NAMES.map((each) => ({ id: nodeId(each) ?? 0, inc: 1 })),
+    leaseLeftUs: 1,
+    keys: {},
+    counters: {},
+    ...more,
+  };
+}
+
+export class Lab implements Place {
+  readonly holdsTheDead: boolean;
+  readonly dead = new Set<NodeName>();
+  /** Nodes that run and do not serve yet. */
+  readonly starting = new Set<NodeName>();
+  readonly still = new Map<NodeName, Set<number>>();
+  /** What was done, in order. */
+  readonly log: string[] = [];
+  /** Takes the place of what the nodes say. */
+  says: (() => readonly NodeStatus[] | undefined) | undefined;
+  /** How often links cannot be calmed. */
+  stuck = 0;
+  readonly #timers: { readonly atUs: number; readonly done: () => void }[] = [];
+  #nowUs = 0;
+
+  constructor(holdsTheDead = true) {
+    this.holdsTheDead = holdsTheDead;
+  }
+
+  /** Lets so much time go by. */
+  pass(ms: number): void {
+    const endUs = this.#nowUs + ms * 1000;
+    for (;;) {
+      const next = this.#timers.toSorted((a, b) => a.atUs - b.atUs)[0];
+      if (next === undefined || next.atUs > endUs) break;
+      this.#timers.splice(this.#timers.indexOf(next), 1);
+      this.#nowUs = next.atUs;
+      next.done();
+    }
+    this.#nowUs = endUs;
+  }
+
+  nodes(): readonly NodeName[] {
+    return NAMES;
+  }
+
+  nowUs(): number {
+    return this.#nowUs;
+  }
+
+  sleep(ms: number): Work<void> {
+    return told((done) => void this.#timers.push({ atUs: this.#nowUs + ms * 1000, done }));
+  }
+
+  *statuses(): Work<readonly NodeStatus[] | undefined> {
+    // Others have a turn meanwhile, as where nodes are asked.
+    yield* this.sleep(1);
+    if (this.says !== undefined) return this.says();
+    return NAMES.filter((name) => !this.dead.has(name)).map((name) => status(name));
+  }
+
+  serves(node: NodeName): Work<boolean> {
+    return now(() => !this.dead.has(node) && !this.starting.has(node));
+  }
+
+  pause(node: NodeName, fault: number): Work<boolean> {
+    return now(() => !!this.still.set(node, (this.still.get(node) ?? new Set()).add(fault)));
+  }
+
+  resume(node: NodeName, fault: number): Work<void> {
+    return now(() => void this.still.get(node)?.delete(fault));
+  }
+
+  kill(node: NodeName): Work<boolean> {
+    return now(() => {
+      if (!NAMES.includes(node)) throw new Error(`there is no node ${node}`);
+      if (this.dead.has(node)) return false;
+      this.log.push(`kill ${node}`);
+      return !!this.dead.add(node);
+    });
+  }
+
+  start(node: NodeName): Work<boolean> {
+    return now(() => this.dead.delete(node) && this.log.push(`start ${node}`) > 0);
+  }
+
+  readonly links: Place['links'] = {
+    disturb: (fault) => this.#note(`disturb ${fault.id}`, undefined),
+    calm: () =>
+      now(() => {
+        if (this.stuck-- > 0) throw new Error('n2: iptables: resource temporarily unavailable');
+        return { counters: { packets: 7 } };
+      }),
+    reset: (links) => this.#note('reset', links.length / 2),
+  };
+
+  readonly programs: Place['programs'] = {
+    disturb: (fault, nodes) => this.#note(`disturb ${fault.id} ${nodes.join(' ')}`, {}),
+    mend: (id) => this.#note(`mend ${id}`, { clockMovedUs: 49 }),
+  };
+
+  readonly members: Place['members'] = {
+    view: () => this.#note('view', { epoch: 4, members: [] }),
+    comes: (node) => this.#note(`${node} comes`, true),
+    goes: (node) => this.#note(`${node} goes`, true),
+    has: () => this.#note('has', true),
+    add: () => this.#note('add', 'n4'),
+    remove: (node) => this.#note(`remove ${node}`, undefined),
+  };
+
+  #note<T>(what: string, result: T): Work<T> {
+    return now(() => {
+      this.log.push(what);
+      return result;
+    });
+  }
+}
+
+export function faultOf(id: number, given: Partial<Fault> & Pick<Fault, 'kind'>): Fault {
+  return { id, shape: 'one', atNs: 0, forNs: 0, nodes: [], links: [], params: {}, ...given };
+}

@@ -1,0 +1,44 @@
+/**
+ * Swarm testing (Groce et al., ISSTA 2012): a run with all faults hides errors that a run with a few of them finds.
+ * So each seed draws which kinds take part, in which shapes, how strong they are, and how quickly they follow each
+ * other. Each kind has a random generator of its own. Pure.
+ */
+import type { Random } from '../../base/random.ts';
+import type { Fault } from './fault.ts';
+import type { FaultChoice } from './nemesis.ts';
+
+const STRENGTHS = [0.4, 1, 1, 1.5] as const;
+const PACES = [0.5, 1, 1, 2.5] as const;
+const MOST_PERCENT = 90;
+
+/** The choices that take part: those that the user named, and those that the seed draws; at least one. */
+export function drawSwarm(random: Random, choices: readonly FaultChoice[]): FaultChoice[] {
+  const drawn = choices.map((choice) => {
+    if (choice.swarm !== true) return choice;
+    const own = random.split(`swarm ${choice.kind}`);
+    return own.chance(1, 2) ? drawShapes(own, choice) : undefined;
+  });
+  const taken = drawn.filter((choice) => choice !== undefined);
+  if (taken.length > 0 || choices.length === 0) return taken;
+  const one = random.split('swarm one').pick(choices);
+  return [drawShapes(random.split(`swarm ${one.kind}`), one)];
+}
+
+function drawShapes(random: Random, choice: FaultChoice): FaultChoice {
+  const some = choice.shapes.filter(() => random.chance(1, 2));
+  const shapes = some.length > 0 ? some : [random.pick(choice.shapes)];
+  return { ...choice, shapes, strength: random.pick(STRENGTHS) };
+}
+
+/** Factor for the gaps between faults, drawn by the seed; 1 without `swarm`. */
+export function paceOf(random: Random, choices: readonly FaultChoice[]): number {
+  return choices.some(({ swarm }) => swarm) ? random.split('swarm pace').pick(PACES) : 1;
+}
+
+/** Multiplies the share of messages or packets that the fault strikes. */
+export function withStrength(fault: Fault, strength = 1): Fault {
+  const { percent } = fault.params;
+  if (strength === 1 || percent === undefined) return fault;
+  const scaled = Math.max(1, Math.min(MOST_PERCENT, Math.round(percent * strength)));
+  return { ...fault, params: { ...fault.params, percent: scaled } };
+}

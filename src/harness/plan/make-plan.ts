@@ -1,0 +1,317 @@
+/**
+ * Flags and a seed → a frozen plan with every default written out. Unknown names and combinations that
+ * make no sense stop here, with a `UserError`.
+ */
+import { MAX_NODES, nodeId, nodeName } from '../../base/node-name.ts';
+import type { NodeName } from '../../base/operation.ts';
+import { didYouMean } from '../../base/nearest.ts';
+import { random } from '../../base/random.ts';
+import { UserError } from '../../base/user-error.ts';
+import { CHECKER_NAMES } from '../../checkers/check-names.ts';
+import { MODEL_NAMES, isConsistencyModel } from '../../checkers/elle/models.ts';
+import { scheduleEndNs } from '../nemesis/fault-schedule.ts';
+import type { BugInfo } from '../../kv/protocols/bug-info.ts';
+import { bugNamed } from '../../kv/protocols/bug-named.ts';
+import type { Protocol } from '../../kv/protocols/protocol.ts';
+import { drawConditions } from '../../kv/sim/conditions.ts';
+import { patternsOf } from '../../checkers/analyze/log-patterns.ts';
+import { given } from '../runner/given.ts';
+import type { Plan } from './plan.ts';
+import type { PlanContext } from './plan-context.ts';
+import { planNemesis } from './plan-nemesis.ts';
+import { positive, whole } from './plan-numbers.ts';
+import { type PlanRequest, withoutSecrets } from './plan-request.ts';
+import {
+  checkNeeds,
+  joins,
+  planDistribution,
+  planMix,
+  planTxnLength,
+  usedOperations,
+} from './plan-workload.ts';
+
+const DEFAULT_NODES = 5;
+const DEFAULT_CLIENTS = 5;
+const DEFAULT_OPS = 2000;
+const DEFAULT_KEYS = 10;
+const DEFAULT_OPS_PER_KEY = 1000;
+/** Time for the operations that are left after the last fault. */
+const DEFAULT_LIMIT_MS = 60_000;
+const CLIENT_TIMEOUT_MS = 1500;
+const REJOIN_MS = 30_000;
+const FINAL_TIMEOUT_MS = 10_000;
+const FINAL_WRITE_MS = 30_000;
+const INITIAL_CHECK_MS = 5000;
+/** With `--time-limit` and faults but without `--ops`, every fault of a long run still gets its share. */
+const OPS_PER_SECOND = 100;
+/** Operations with `--time-limit`, but without `--ops` and faults: more than there is time for. */
+const MANY_OPS = 1_000_000;
+
+/** Throws a `UserError` on what a person can mend. */
+export function makePlan(asked: PlanRequest, seed: number, context: PlanContext): Plan {
+  const bugs = planBugs(asked.bugs ?? [], context.protocol);
+  const request = withNeeds(withoutSecrets(asked), bugs);
+  const nodes = context.nodes ?? planNodes(request.nodes ?? context.usualNodes);
+  const scale = positive('--time-scale', request.timeScale ?? 1);
+  const count = planClients(request.concurrency, nodes.length);
+  const nemesis = planNemesis(request, bugs, context, nodes, count, random(seed));
+  const faults = nemesis.schedule.faults;
+  const pacing = planPacing(request.rate, faults.length > 0);
+  const { workload, target, build, client, hosts, module } = context;
+  checkNeeds(workload, context);
+  const { mix, ...storeWide } = planStoreWide(
+    planMix(request.mix, workload, context),
+    request,
+    context,
+  );
+  const isReal = context.runtime !== 'sim';
+  return Object.freeze<Plan>({
+    format: 'hermes-plan/1',
+    version: context.version,
+    commit: context.commit,
+    seed,
+    protocol: context.protocol?.name ?? '',
+    ...planMode(request.mode ?? context.mode, context),
+    ...planExpect(request.expect),
+    ...given({ caveat: planCaveat(request, context) }),
+    bugs: bugs.map(({ name }) => name),
+    system: context.system,
+    ...given({ target, build, args: request.args, client }),
+    runtime: context.runtime,
+    ...given({ hosts }),
+    nodes,
+    options: planOptions(request.options ?? [], bugs, context.protocol),
+    timing: { scale },
+    workload: {
+      name: workload.name,
+      ...given({ module: module?.path, sha256: module?.sha256 }),
+      keys: whole('--keys', request.keys ?? DEFAULT_KEYS, 1, 1_000_000),
+      opsPerKey: whole('--ops-per-key', request.opsPerKey ?? DEFAULT_OPS_PER_KEY, 0, MANY_OPS),
+      distribution: planDistribution(request.keyDistribution ?? 'uniform'),
+      mix,
+      valueBytes: whole('--value-size', request.valueBytes ?? 0, 0, 1_000_000),
+      shortValues: true,
+      ...planTxnLength(request.maxTxnLength, workload, context),
+    },
+    clients: {
+      count,
+      timeoutMs: Math.round(Math.max(CLIENT_TIMEOUT_MS, context.failoverMs ?? 0) * scale),
+      pacing,
+    },
+    ops: planOps(
+      request,
+      pacing,
+      faults.length > 0 ? (asked.timeLimitS ?? 0) : undefined,
+      scheduleEndNs(faults),
+    ),
+    timeLimitMs: planTimeLimit(request.timeLimitS, scheduleEndNs(faults)),
+    nemesis: nemesis.words,
+    faults,
+    skipped: nemesis.schedule.skipped,
+    ...(!isReal && {
+      sim: drawConditions(random(seed).split('sim'), nodes.length),
+    }),
+    ...storeWide,
+    ...planPanicPatterns(request.panicPatterns),
+    ...(isReal &&
+      needsInitialCheck(request, context) && {
+        initialCheck: {
+          operations: usedOperations(workload, mix, joins(workload, context)),
+          timeoutMs: Math.round(INITIAL_CHECK_MS * scale),
+        },
+      }),
+    final: {
+      rejoinMs: Math.round(REJOIN_MS * scale),
+      timeoutMs: Math.round(FINAL_TIMEOUT_MS * scale),
+      ...(isReal && { writeMs: Math.round(FINAL_WRITE_MS * scale) }),
+    },
+  });
+}
+
+/** Bugs by name or by number in the zoo, in the order given. */
+export function planBugs(
+  names: readonly string[],
+  protocol: Protocol | undefined,
+): readonly BugInfo[] {
+  return names.map((name) => {
+    if (protocol === undefined)
+      throw new UserError(
+        '--bug plants bugs in our own replicas only.',
+        'Leave it out, or leave out --system.',
+      );
+    return bugNamed(protocol, name);
+  });
+}
+
+/** The mode to use. Left out of the plan if it is the system's first and promises linearizability alone. */
+export function planMode(
+  name: string | undefined,
+  { modes, system }: Pick<PlanContext, 'modes' | 'system'>,
+): Pick<Plan, 'mode'> {
+  const mode = name === undefined ? modes[0] : modes.find((one) => one.name === name);
+  if (mode === undefined && name !== undefined)
+    throw new UserError(
+      `--mode ${name}: there is no such way to use ${system}.`,
+      modes.length === 0
+        ? 'Leave it out.'
+        : `There are: ${modes.map((one) => `${one.name} (${one.about})`).join('; ')}.`,
+    );
+  const plain =
+    mode === modes[0] && mode?.promises.every((name) => name === 'linearizable') === true;
+  if (mode === undefined || plain) return {};
+  return { mode: { name: mode.name, promises: mode.promises } };
+}
+
+/** Says where the check goes beyond what the system promises, so that documented behaviour is not taken for a bug. */
+function planCaveat(request: PlanRequest, context: PlanContext): string | undefined {
+  const name = request.mode ?? context.mode;
+  const mode = context.modes.find((one) => one.name === name) ?? context.modes[0];
+  if (mode === undefined) return undefined;
+  const { promises } = mode;
+  const other = request.expect?.filter((check) => !promises.includes(check)) ?? [];
+  const asked =
+    other.length > 0 &&
+    `--expect asks for ${other.join(', ')}; in the mode ${mode.name}, ${context.system} is normally checked for ${promises.join(', ')}.`;
+  const sentences = [asked, mode.caveat, mode.workloadCaveats?.[context.workload.name]];
+  return sentences.filter(Boolean).join(' ') || undefined;
+}
+
+/** The built-in store's client is verified by its own tests, and the responses in a user's workload are not known. */
+function needsInitialCheck(request: PlanRequest, context: PlanContext): boolean {
+  const hasOwnClient = context.protocol !== undefined && context.client === undefined;
+  return request.skipInitialCheck !== true && !hasOwnClient && context.module === undefined;
+}
+
+/** Removes store-wide operations from the default mix. Those that `--mix` names are refused when the run starts. */
+function planStoreWide(
+  mix: Plan['workload']['mix'],
+  request: PlanRequest,
+  { storeWide = [] }: PlanContext,
+): Pick<Plan, 'withheld' | 'allowStoreWide'> & { readonly mix: Plan['workload']['mix'] } {
+  if (request.allowStoreWide === true) return { mix, allowStoreWide: true };
+  const withheld = storeWide.filter((f) => (mix[f] ?? 0) > 0);
+  if (withheld.length === 0 || request.mix !== undefined) return { mix };
+  return { mix: { ...mix, ...Object.fromEntries(withheld.map((f) => [f, 0])) }, withheld };
+}
+
+function planPanicPatterns(texts: readonly string[] | undefined): Pick<Plan, 'panicPatterns'> {
+  if (texts === undefined) return {};
+  patternsOf(texts, '--panic-pattern');
+  return { panicPatterns: texts.filter((text) => text !== 'none') };
+}
+
+/** Throws a `UserError` on a name that no check has. */
+function planExpect(names: readonly string[] | undefined): Pick<Plan, 'expect'> {
+  if (names === undefined || names.length === 0) return {};
+  const odd = names.find((name) => !CHECKER_NAMES.includes(name) && !isConsistencyModel(name));
+  if (odd === undefined) return { expect: names };
+  const known = [...CHECKER_NAMES, ...MODEL_NAMES];
+  throw new UserError(
+    `--expect ${odd}: no check has this name.`,
+    `${didYouMean(odd, known)}Choose linearizable or another of --checker, or a consistency model: docs/checkers.md lists them.`,
+  );
+}
+
+/** The request, completed by what the planted bugs need where nothing was asked for. */
+function withNeeds(request: PlanRequest, bugs: readonly BugInfo[]): PlanRequest {
+  const needs = bugs.flatMap(({ run }) => (run === undefined ? [] : [run]));
+  type Need = (typeof needs)[number];
+  const first = <K extends keyof Need>(name: K): Need[K] | undefined =>
+    needs.find((run) => run[name] !== undefined)?.[name];
+  const mix = needs.find(
+    (run) => run.mix !== undefined && run.workload === needs[0]?.workload,
+  )?.mix;
+  return {
+    ...request,
+    nodes: request.nodes ?? first('nodes'),
+    keys: request.keys ?? first('keys'),
+    opsPerKey: request.opsPerKey ?? first('opsPerKey'),
+    concurrency: request.concurrency ?? first('concurrency'),
+    ops: request.ops ?? first('ops'),
+    timeLimitS: request.timeLimitS ?? first('timeLimitS'),
+    timeScale: request.timeScale ?? first('timeScale'),
+    mix: request.mix ?? (request.workload === undefined ? mix : undefined),
+  };
+}
+
+function planNodes(wanted: PlanRequest['nodes']): readonly NodeName[] {
+  if (wanted === undefined || typeof wanted === 'number') {
+    const count = whole('--nodes', wanted ?? DEFAULT_NODES, 1, MAX_NODES);
+    return Array.from({ length: count }, (_, id) => nodeName(id));
+  }
+  const ids = wanted.map((name) => nodeId(name));
+  if (new Set(wanted).size !== wanted.length || ids.some((id, i) => id !== i)) {
+    throw new UserError(
+      `--nodes ${wanted.join(',')}: nodes are n1, n2, … without gaps.`,
+      'Give a number: --nodes 5.',
+    );
+  }
+  return wanted;
+}
+
+function planClients(wanted: string | undefined, nodes: number): number {
+  const text = wanted ?? String(DEFAULT_CLIENTS);
+  const [, number, perNode] = /^(\d+)(n?)$/.exec(text) ?? [];
+  if (number === undefined)
+    throw new UserError(
+      `--concurrency ${text} is no number of clients.`,
+      'Examples: 5, or 2n for twice the number of nodes.',
+    );
+  return whole('--concurrency', Number(number) * (perNode === 'n' ? nodes : 1), 1, 10_000);
+}
+
+function planPacing(rate: string | undefined, faults: boolean): Plan['clients']['pacing'] {
+  if (rate === undefined) return faults ? 'bursts' : 'max';
+  if (rate === 'max') return 'max';
+  const opsPerSecond = Number(rate);
+  if (Number.isFinite(opsPerSecond) && opsPerSecond > 0) return { opsPerSecond };
+  throw new UserError(
+    `--rate ${rate} is no rate.`,
+    'Operations per second, as --rate 200, or --rate max.',
+  );
+}
+
+/** `faultSeconds` is the time limit that the user gave for a run with faults: 0 if none, undefined without faults. */
+function planOps(
+  request: PlanRequest,
+  pacing: Plan['clients']['pacing'],
+  faultSeconds: number | undefined,
+  endNs: number,
+): number {
+  if (request.ops !== undefined) return whole('--ops', request.ops, 1, 90_000_000);
+  if (typeof pacing === 'object') {
+    const seconds = request.timeLimitS ?? Math.max(10, endNs / 1e9);
+    return Math.max(1, Math.ceil(pacing.opsPerSecond * seconds));
+  }
+  if (faultSeconds !== undefined)
+    return Math.max(DEFAULT_OPS, Math.ceil(OPS_PER_SECOND * faultSeconds));
+  return request.timeLimitS === undefined ? DEFAULT_OPS : MANY_OPS;
+}
+
+function planTimeLimit(seconds: number | undefined, endNs: number): number {
+  if (seconds === undefined)
+    return Math.ceil(endNs / 1e6) + (endNs > 0 ? DEFAULT_LIMIT_MS : 5 * DEFAULT_LIMIT_MS);
+  return Math.round(positive('--time-limit', seconds) * 1000);
+}
+
+export function planOptions(
+  texts: readonly string[],
+  bugs: readonly BugInfo[],
+  protocol: Protocol | undefined,
+): Plan['options'] {
+  const chosen: Record<string, boolean | number> = Object.assign(
+    {},
+    ...bugs.map(({ options }) => options ?? {}),
+  );
+  for (const part of texts.flatMap((text) => text.split(','))) {
+    const [, name = '', value = 'true'] = /^\s*([\w-]+)(?:=(true|false|\d+))?\s*$/.exec(part) ?? [];
+    if (protocol?.options[name] === undefined) {
+      throw new UserError(
+        `--option ${part.trim()}: there is no such option.`,
+        `Options: ${Object.keys(protocol?.options ?? {}).join(', ') || 'none for this system'}.`,
+      );
+    }
+    chosen[name] = value === 'true' || value === 'false' ? value === 'true' : Number(value);
+  }
+  return chosen;
+}

@@ -1,0 +1,122 @@
+/** Where the nodes of a run are: in a new cluster, in one that runs already, or in the simulator. */
+import type { NodeName } from '../../base/operation.ts';
+import type { Workload } from '../clients/workload.ts';
+import { refuseSettings } from '../cluster/docker/docker-settings.ts';
+import { refuseHosts } from '../cluster/hosts/host-names.ts';
+import { AT_CAPABILITIES, nodesAt, openAt } from '../cluster/open-at.ts';
+import { attachCluster } from '../cluster/open-cluster.ts';
+import { runtimeOf } from '../cluster/runtimes.ts';
+import type { Protocol } from '../../kv/protocols/protocol.ts';
+import { simCapabilities } from '../../kv/sim/sim-system.ts';
+import type { Capabilities, System, Target } from '../target.ts';
+import { redactAddresses } from '../../base/secrets.ts';
+import { UserError } from '../../base/user-error.ts';
+import { openSimulated } from '../../kv/simulate/simulated-place.ts';
+import type { Plan } from './plan.ts';
+import type { PlanRequest } from './plan-request.ts';
+
+export interface OpenOptions {
+  /** Unique among the clusters of this user; also the prefix of the run's keys. */
+  readonly run: string;
+  readonly logDir: string;
+  /** Each replica writes a trace to a file in `logDir`. `true`: refuse replicas that cannot. */
+  readonly trace: boolean | 'if possible';
+  readonly onPhase: (phase: string) => void;
+  readonly signal: AbortSignal;
+}
+
+/** Where the nodes are, and what can be done to them. */
+export interface Place {
+  readonly runtime: string;
+  readonly able: Capabilities;
+  readonly nodes: readonly NodeName[] | undefined;
+  open(plan: Plan, target: Target, options: OpenOptions): Promise<System>;
+}
+
+/** `probe`: a target of the system, to learn what can be done to it. Throws a `UserError`. */
+export async function placeOf(
+  request: PlanRequest,
+  probe: Target,
+  workload: Workload,
+  protocol: Protocol | undefined,
+): Promise<Place> {
+  if (request.address !== undefined) return othersCluster(request.address, probe);
+  if (request.cluster !== undefined) return runningCluster(request.cluster, probe);
+  if (isSimulated(request)) return simulatedCluster(request, workload, protocol);
+  return ownCluster(request, probe);
+}
+
+/** The runtime that was asked for, by flag or by the environment. */
+function askedRuntime(request: PlanRequest): string {
+  return request.runtime ?? process.env['HERMES_RUNTIME'] ?? 'auto';
+}
+
+/** True: the run is simulated, and no process is started. */
+export function isSimulated(request: PlanRequest): boolean {
+  return request.cluster === undefined && askedRuntime(request) === 'sim';
+}
+
+function simulatedCluster(
+  request: PlanRequest,
+  workload: Workload,
+  protocol: Protocol | undefined,
+): Place {
+  if (protocol === undefined)
+    throw new UserError(
+      `--runtime sim cannot run ${request.system}: it runs machines, not programs.`,
+      'Leave out --target for our own replicas, or choose process, netns or docker.',
+    );
+  refuseSettings(request, 'sim');
+  refuseHosts(request.hosts, 'sim');
+  return {
+    runtime: 'sim',
+    able: simCapabilities(protocol),
+    nodes: undefined,
+    open: (plan, _target, options) =>
+      openSimulated(plan, workload, { ...options, trace: options.trace !== false }),
+  };
+}
+
+async function ownCluster(request: PlanRequest, target: Target): Promise<Place> {
+  const { runtime } = await runtimeOf(askedRuntime(request), request);
+  return {
+    runtime: runtime.name,
+    able: await runtime.probe(target),
+    nodes: undefined,
+    open: (plan, own, { run, logDir, onPhase, signal }) => {
+      const settings = {
+        name: run,
+        nodes: plan.nodes,
+        basePort: undefined,
+        links: 'proxy',
+        logDir,
+        detached: false,
+        clientTimeoutMs: plan.clients.timeoutMs,
+      } as const;
+      return runtime.open(own, settings, onPhase, signal);
+    },
+  };
+}
+
+async function runningCluster(name: string, target: Target): Promise<Place> {
+  const look = await attachCluster(name, target);
+  const { nodes, capabilities } = look;
+  await look.stop();
+  return {
+    runtime: `cluster ${name}`,
+    able: capabilities,
+    nodes,
+    open: (plan, own, { run }) => attachCluster(name, own, plan.clients.timeoutMs, run),
+  };
+}
+
+/** Nodes that run already, wherever that is. */
+function othersCluster(addresses: string, target: Target): Place {
+  return {
+    runtime: `address ${redactAddresses(addresses)}`,
+    able: AT_CAPABILITIES,
+    nodes: nodesAt(addresses, '', target).map(({ name }) => name),
+    open: (plan, own, { run, signal }) =>
+      openAt(nodesAt(addresses, run, own), own, plan.clients.timeoutMs, signal),
+  };
+}

@@ -1,0 +1,152 @@
+/** The part of a plan that says what breaks: the schedule, from words, planted bugs, or by default. */
+import type { NodeName } from '../../base/operation.ts';
+import type { Random } from '../../base/random.ts';
+import { UserError } from '../../base/user-error.ts';
+import type { FaultKind, Nemesis, Schedule } from '../nemesis/fault.ts';
+import { customSchedule, makeSchedule } from '../nemesis/fault-schedule.ts';
+import { type FaultChoice, nemesisText, parseNemesis } from '../nemesis/nemesis.ts';
+import type { BugInfo } from '../../kv/protocols/bug-info.ts';
+import type { PlanContext } from './plan-context.ts';
+import { positive } from './plan-numbers.ts';
+import { joins } from './plan-workload.ts';
+import type { PlanRequest } from './plan-request.ts';
+
+/** The kinds of faults in a run that asks for none in particular, as far as they can be done. */
+export const DEFAULT_NEMESIS = ['partition', 'pause', 'kill', 'disconnect', 'messages'] as const;
+
+/** The same for a single node with a disk. */
+const ALONE = ['pause:all', 'kill:all'] as const;
+
+/** About as long as a schedule of `makeSchedule` is by default. */
+const DEFAULT_SCHEDULE_NS = 12e9;
+
+/** Operations per second that a client gets done between faults, on a machine that does other things too. */
+const OPS_PER_CLIENT_SECOND = 50;
+
+/**
+ * How long faults go on, in ns: as long as clients work. Undefined: no longer than the schedule of a
+ * run that asks for nothing in particular.
+ */
+export function workNs(
+  { ops, rate, timeLimitS }: Pick<PlanRequest, 'ops' | 'rate' | 'timeLimitS'>,
+  clients: number,
+): number | undefined {
+  if (timeLimitS !== undefined) return timeLimitS * 1e9;
+  if (ops === undefined) return undefined;
+  const perSecond = Number(rate);
+  const seconds = ops / (perSecond > 0 ? perSecond : OPS_PER_CLIENT_SECOND * clients);
+  return seconds * 1e9 <= DEFAULT_SCHEDULE_NS ? undefined : Math.round(seconds * 1e9);
+}
+
+/** The schedule, and the words that ask for it again. */
+export function planNemesis(
+  request: PlanRequest,
+  bugs: readonly BugInfo[],
+  context: PlanContext,
+  nodes: readonly NodeName[],
+  clients: number,
+  source: Random,
+) {
+  const words = request.nemesis?.flatMap((text) =>
+    context.nemeses.has(text) ? [text] : text.split(/,(?![^[]*\])/),
+  );
+  const own = (words ?? []).filter((word) => context.nemeses.has(word));
+  const plain = words?.filter((word) => !context.nemeses.has(word));
+  const durationNs = workNs(request, clients);
+  const mix =
+    plain === undefined
+      ? fitting(defaultMix(bugs, context, nodes), durationNs, context, source)
+      : own.length > 0 && plain.length === 0
+        ? []
+        : parseNemesis(plain).map((choice) => forOne(choice, context, nodes));
+  const intervalNs =
+    request.nemesisIntervalS === undefined
+      ? undefined
+      : positive('--nemesis-interval', request.nemesisIntervalS) * 1e9;
+  const { failoverMs } = context;
+  const built = makeSchedule(source.split('faults'), mix, nodes, context.able, {
+    durationNs,
+    intervalNs,
+    ...(failoverMs !== undefined && { failoverNs: failoverMs * 1e6 }),
+  });
+  const custom = own.flatMap((word) =>
+    customSchedule(context.nemeses.get(word) as Nemesis, source.split('faults'), nodes, {
+      durationNs: durationNs ?? DEFAULT_SCHEDULE_NS,
+      intervalNs,
+    }),
+  );
+  const schedule: Schedule = {
+    faults: aimed(inOrder([...built.faults, ...custom]), request, context),
+    skipped: built.skipped,
+  };
+  return {
+    words:
+      mix.length > 0 || own.length === 0
+        ? [...nemesisText(mix).split(/,(?![^[]*\])/), ...own]
+        : own,
+    schedule,
+  };
+}
+
+/** The faults as they wait for the operation that was asked for. Throws a `UserError` if clients make none such. */
+function aimed(
+  faults: Schedule['faults'],
+  { nemesisAfter: after }: PlanRequest,
+  context: PlanContext,
+): Schedule['faults'] {
+  if (after === undefined) return faults;
+  const { name, needs, mix } = context.workload;
+  const made = joins(context.workload, context)
+    ? ['txn']
+    : [...new Set([...needs, ...Object.keys(mix)])];
+  if (made.includes(after)) return faults.map((fault) => ({ ...fault, after }));
+  throw new UserError(
+    `--nemesis-after ${after}: clients of the workload ${name} make no such operation.`,
+    `They make: ${made.join(', ')}.`,
+  );
+}
+
+function inOrder(faults: Schedule['faults']): Schedule['faults'] {
+  return [...faults].sort((a, b) => a.atNs - b.atNs).map((fault, i) => ({ ...fault, id: i + 1 }));
+}
+
+/** Keeps only as many kinds of faults as there is time for, where each lasts as long as a fail-over. */
+function fitting(
+  mix: FaultChoice[],
+  durationNs: number | undefined,
+  { failoverMs }: PlanContext,
+  source: Random,
+): FaultChoice[] {
+  if (!failoverMs || durationNs === undefined) return mix;
+  const turns = Math.max(1, Math.floor(durationNs / (2.5e6 * failoverMs)));
+  const kept = source.split('kinds').shuffle(mix).slice(0, turns);
+  return mix.filter((choice) => kept.includes(choice));
+}
+
+/** A single node with a disk may be killed, since its data stays. */
+function forOne(
+  choice: FaultChoice,
+  { protocol }: PlanContext,
+  nodes: readonly NodeName[],
+): FaultChoice {
+  const dies = choice.kind === 'kill' && !choice.shapesNamed;
+  return dies && nodes.length === 1 && protocol === undefined
+    ? { ...choice, shapes: ['all'] }
+    : choice;
+}
+
+/** What the planted bugs need, or the usual kinds; those that cannot be done here are left out. */
+function defaultMix(
+  bugs: readonly BugInfo[],
+  { able, protocol }: PlanContext,
+  nodes: readonly NodeName[],
+): FaultChoice[] {
+  const needed = bugs.flatMap(({ run }) => (run?.nemesis === undefined ? [] : [run.nemesis]));
+  if (needed.length > 0) {
+    const wanted = needed.filter((text) => text !== 'none');
+    return parseNemesis(wanted.length === 0 ? ['none'] : wanted);
+  }
+  const usual = nodes.length > 1 ? DEFAULT_NEMESIS : protocol === undefined ? ALONE : ['pause:all'];
+  const kinds = usual.filter((word) => able[word.split(':', 1)[0] as FaultKind] === true);
+  return parseNemesis(kinds.length === 0 ? ['none'] : kinds);
+}

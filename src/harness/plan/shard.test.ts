@@ -1,0 +1,42 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { prepareTest } from './test-setup.ts';
+import { parseShard, seedsOfShard, shardInfo } from './shard.ts';
+
+const range = (count: number): number[] => Array.from({ length: count }, (_, i) => 5 + i);
+
+test('every seed is in exactly one shard, in order, and shards differ by one seed at most', () => {
+  fc.assert(
+    fc.property(fc.integer({ min: 1, max: 300 }), fc.integer({ min: 1, max: 300 }), (count, of) => {
+      fc.pre(of <= count);
+      const seeds = range(count);
+      const parts = range(of).map((_, i) => seedsOfShard(seeds, { part: i + 1, of }));
+      expect(parts.flat()).toEqual(seeds);
+      const sizes = parts.map(({ length }) => length);
+      expect(Math.max(...sizes) - Math.min(...sizes)).toBeLessThanOrEqual(1);
+    }),
+  );
+});
+
+test('more shards than seeds are refused, in each shard alike', () => {
+  for (const part of [1, 4])
+    expect(() => seedsOfShard(range(3), { part, of: 4 })).toThrow('3 seeds cannot be split into 4');
+});
+
+test('--shard is a part and a number of parts', () => {
+  expect(parseShard('2/6')).toEqual({ part: 2, of: 6 });
+  for (const wrong of ['0/3', '4/3', '1', '1/', 'a/b', '1/2/3', '-1/2', '1.5/2', ''])
+    expect(() => parseShard(wrong), wrong).toThrow('is no part of a batch');
+});
+
+test('the plan of a shard is that of its batch, by whatever way the same thing was asked for', async () => {
+  const asked = { runtime: 'sim', nodes: 3, ops: 50 } as const;
+  const infoOf = async (request: object, manner = {}) =>
+    shardInfo({ part: 2, of: 2 }, range(7), await prepareTest({ ...asked, ...request }), manner);
+  const info = await infoOf({});
+  expect(info).toMatchObject({ part: 2, of: 2, seeds: '5..11', count: 4 });
+  expect(info.again).toBe('hermes fuzz --runtime sim --nodes 3 --ops 50 --seeds 5..11');
+  expect((await infoOf({ keys: 10, workload: 'rmw' })).plan).toBe(info.plan);
+  expect((await infoOf({ keys: 11 })).plan).not.toBe(info.plan);
+  expect((await infoOf({}, { logPatterns: ['x'] })).plan).not.toBe(info.plan);
+});

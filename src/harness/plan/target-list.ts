@@ -1,0 +1,55 @@
+/** `hermes targets`: systems of others, whether they are installed, and what fits them. */
+import type { Mode } from '../../base/mode.ts';
+import { findProgram, installLine, versionOf } from '../target/find-program.ts';
+import type { Target } from '../target.ts';
+import { fits } from './plan-workload.ts';
+import { TARGETS, WORKLOADS, loadTarget, loadWorkload } from './user-modules.ts';
+
+export interface ListedTarget {
+  readonly name: string;
+  /** Path of its program; null: not all of its programs are installed. */
+  readonly path: string | null;
+  readonly version: string | null;
+  /** The line that installs what it needs. */
+  readonly install: string;
+  readonly modes: readonly Mode[];
+  readonly workloads: readonly string[];
+}
+
+export async function targetList(): Promise<readonly ListedTarget[]> {
+  const workloads = await Promise.all(
+    WORKLOADS.map(async (name) => (await loadWorkload(name)).value),
+  );
+  return Promise.all(
+    TARGETS.map(async (name) => {
+      const { value } = await loadTarget(name);
+      const fitting = workloads.filter((workload) => fits(workload, value));
+      return {
+        name,
+        ...(await installed(value)),
+        install: installLine(value.needs ?? []),
+        modes: value.modes ?? [],
+        workloads: fitting.map((workload) => workload.name),
+      };
+    }),
+  );
+}
+
+async function installed({ needs = [] }: Target): Promise<Pick<ListedTarget, 'path' | 'version'>> {
+  const found = needs.map(findProgram);
+  const [path] = found;
+  if (path === undefined || found.includes(undefined)) return { path: null, version: null };
+  const version = await versionOf(path, needs[0]?.version ?? ['--version']);
+  return { path, version: version ?? null };
+}
+
+export function targetLines(targets: readonly ListedTarget[]): readonly string[] {
+  return targets.flatMap(({ name, path, version, install, modes, workloads }) => [
+    `${name}   ${path === null ? `not installed: ${install}` : `${version ?? 'installed'}   ${path}`}`,
+    ...modes.map(
+      (mode, i) => `  ${i === 0 ? 'modes    ' : '         '}  ${mode.name}: ${mode.about}`,
+    ),
+    `  workloads  ${workloads.join(', ')}`,
+    '',
+  ]);
+}

@@ -1,0 +1,11 @@
+/** How the values of a plan's workload look at the replicas. */
+import type { Wire } from '../../kv/codec/translate.ts';
+import type { Workload } from '../clients/workload.ts';
+import type { Plan } from './plan.ts';
+
+export function wireOf(
+  { workload: { valueBytes } }: Plan,
+  { elementBytes = 0, numbered }: Pick<Workload, 'elementBytes' | 'numbered'>,
+): Omit<Wire, 'keyPrefix'> {
+  return { elementBytes, valueBytes, ...(numbered === true && { numbered }) };
+}

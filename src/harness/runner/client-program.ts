@@ -1,0 +1,177 @@
+/**
+ * Runs a user's program in place of the target's own client: one process for each client. The environment tells it
+ * the address of its node, and requests reach it on standard input in Maelstrom's protocol (lin-kv, transactions).
+ */
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { Definite, type Op, Unavailable, type Value } from '../../base/operation.ts';
+import { UserError } from '../../base/user-error.ts';
+import { secretOf, specOf, withSpec } from '../target/target-spec.ts';
+import { NodeProcess } from '../wire/node-protocol/node-process.ts';
+import { KEY_DOES_NOT_EXIST, RpcError } from '../wire/node-protocol/errors.ts';
+import { checkedAnswer } from '../wire/node-protocol/form.ts';
+import { type Body, readMessage } from '../wire/node-protocol/message.ts';
+import { linKv } from '../../maelstrom/workloads/lin-kv.ts';
+import { txnListAppend, txnRwRegister } from '../../maelstrom/workloads/transactions.ts';
+import type { Ask, WorkloadOptions } from '../../maelstrom/workloads/workload.ts';
+import type { Client, NodeInfo, Target } from '../target.ts';
+
+/** What can be asked for in that protocol. */
+export const CLIENT_OPERATIONS = ['read', 'write', 'cas', 'txn'] as const;
+
+const INIT_MS = 10_000;
+const TEMPORARILY_UNAVAILABLE = 11;
+
+/** The system behind `--address` when only the user's program knows how to talk to it. */
+export const UNKNOWN_SYSTEM: Target = {
+  name: 'external',
+  operations: CLIENT_OPERATIONS,
+  ports: [],
+  async ready({ host, port }, signal) {
+    const socket = connect({ host, port });
+    await once(socket, 'connect', { signal }).finally(() => socket.destroy());
+  },
+  connect: () => Promise.reject(new Error('this system is reached only through --client')),
+};
+
+/** The same target, with this program as its client. `log`: a file for what it writes to standard error. */
+export function driveBy(
+  target: Target,
+  bin: string,
+  mode: string | undefined,
+  log: string,
+): Target {
+  // The program chooses its own key names, so the target's peek would not find its writes.
+  const { peek: _, ...rest } = target;
+  const driven: Target = {
+    ...rest,
+    operations: CLIENT_OPERATIONS,
+    connect: (node) => ProgramClient.open(bin, node, mode, log),
+    // A broken program is noticed here, before the first operation.
+    async setup(nodes, signal) {
+      await target.setup?.(nodes, signal);
+      await (await ProgramClient.open(bin, nodes[0] as NodeInfo, mode, log)).close();
+    },
+  };
+  return withSpec(driven, specOf(target), secretOf(target));
+}
+
+class ProgramClient implements Client {
+  readonly closed: Promise<void>;
+  readonly #process: NodeProcess;
+  readonly #node: string;
+  #last = 0;
+  #take: (body: Body) => void = () => {};
+  #end = '';
+
+  private constructor(bin: string, node: NodeInfo, mode: string | undefined, log: string) {
+    this.#node = node.name;
+    this.#process = new NodeProcess({
+      bin,
+      args: [],
+      logFile: log,
+      env: {
+        ...process.env,
+        ...addressesOf(node),
+        ...(mode !== undefined && { HERMES_MODE: mode }),
+      },
+      onLine: (line) => this.#read(line),
+      onError: () => {},
+      onExit: (how) => {
+        this.#end = `the client program ended ${how}`;
+        this.#take({ type: 'error', code: 13, text: this.#end });
+      },
+    });
+    this.closed = this.#process.ended;
+  }
+
+  /** Has a time limit of its own, since a program may take longer to start than a connection. */
+  static async open(
+    bin: string,
+    node: NodeInfo,
+    mode: string | undefined,
+    log: string,
+  ): Promise<ProgramClient> {
+    const client = new ProgramClient(bin, node, mode, log);
+    const late = setTimeout(() => void client.close(), INIT_MS);
+    const names = node.places?.map(({ name }) => name) ?? [node.name];
+    try {
+      const ended = client.closed.then(() => {
+        throw new Error(client.#end || `no answer to init within ${INIT_MS / 1000} s`);
+      });
+      const fields = { node_id: node.name, node_ids: names };
+      await Promise.race([client.#ask('init', fields, { type: 'init_ok' }), ended]);
+      ended.catch(() => {});
+      return client;
+    } catch (error) {
+      await client.close();
+      const last = client.#process.logged.slice(-5).map((line) => `\n  ${line}`);
+      throw new UserError(
+        `--client ${bin}: ${(error instanceof RpcError ? error.text : undefined) ?? (error as Error).message}.${last.join('')}`,
+      );
+    } finally {
+      clearTimeout(late);
+    }
+  }
+
+  async invoke(op: Op): Promise<Value> {
+    try {
+      return await this.#invoke(op);
+    } catch (error) {
+      if (!(error instanceof RpcError)) throw error;
+      const { kind, code, message } = error;
+      if (op.f === 'read' && code === KEY_DOES_NOT_EXIST) return null;
+      if (code === TEMPORARILY_UNAVAILABLE) throw new Unavailable(message);
+      throw kind.definite ? new Definite(kind.name) : error;
+    }
+  }
+
+  close(): Promise<void> {
+    return this.#process.stop();
+  }
+
+  async #invoke({ f, key, value }: Op): Promise<Value> {
+    if (f === 'txn') {
+      const isList = (value as readonly [string][]).every(([step]) => step !== 'w');
+      const workload = isList ? txnListAppend : txnRwRegister;
+      const done = workload.connect(this.#ask, this.#node, OPTIONS).invoke({ f, value });
+      return (await done) as Value;
+    }
+    const answer = linKv.connect(this.#ask, this.#node, OPTIONS).invoke({ f, value: [key, value] });
+    return ((await answer) as readonly [number, Value])[1];
+  }
+
+  /** Without a time-out: the session has one, and then closes the client. */
+  readonly #ask: Ask = async (type, fields, form) => {
+    const request = { type, ...fields, msg_id: ++this.#last };
+    const answer = await new Promise<Body>((resolve) => {
+      this.#take = resolve;
+      if (this.#end !== '') resolve({ type: 'error', code: 13, text: this.#end });
+      this.#process.write(JSON.stringify({ src: 'c1', dest: this.#node, body: request }));
+    });
+    return checkedAnswer('the client program', request, answer, form);
+  };
+
+  #read(line: string): void {
+    const message = readMessage(line);
+    if (typeof message === 'string') {
+      const text = `the client program printed ${line.slice(0, 80)}: ${message}`;
+      this.#take({ type: 'error', code: 13, text });
+    } else if (message.body.in_reply_to === this.#last) this.#take(message.body);
+  }
+}
+
+/** The workloads want options, but none of them matters to a client. */
+const OPTIONS = { latencyMs: 0 } as WorkloadOptions;
+
+/** Where the program finds its node, and all others where they are known. */
+function addressesOf(node: NodeInfo): Readonly<Record<string, string>> {
+  const { run, name, host, port, places } = node;
+  const all = places?.map((place) => `${place.name}=${place.outside}:${place.ports['client']}`);
+  return {
+    HERMES_RUN: run,
+    HERMES_NODE: name,
+    HERMES_ADDRESS: `${host}:${port}`,
+    ...(all !== undefined && { HERMES_ADDRESSES: all.join(',') }),
+  };
+}

@@ -1,0 +1,169 @@
+/** The reasons why a run without an anomaly is still not a pass. Each function returns one if it applies. */
+import { count } from '../../base/figures.ts';
+import type { Unknown } from '../../checkers/verdict.ts';
+import type { FaultKind } from '../nemesis/fault.ts';
+import type { Broken, Crash, Driven, Gone } from './driven.ts';
+
+type Doubt = Pick<Unknown, 'reason' | 'why' | 'detail'>;
+
+/** What went wrong in a run beside its history. */
+export type Ended = Pick<Driven, 'broken' | 'crashes' | 'gone' | 'violation'> &
+  Clients &
+  Waiting &
+  Struck;
+type Clients = Pick<Driven, 'wrongResponse' | 'finalWrite'> & {
+  readonly tally?: Pick<Driven['tally'], 'unanswered' | 'connectError' | 'invoked'>;
+};
+export type Waiting = Pick<Driven, 'notRecovered' | 'notServed'>;
+type Struck = Pick<Driven, 'faults' | 'interrupted'>;
+
+export function contradicted({ violation }: Ended): Doubt {
+  return {
+    reason: 'crashed-check',
+    why: `While the run went on no order was left for the operation of event ${violation?.invoke.index}, yet the check of the whole found one. This is a bug in the checker.`,
+  };
+}
+
+/** Another program took the port while the node was down, which is not a fault of the system. */
+export function lostItsPort({ log }: Crash): boolean {
+  return log.some((line) =>
+    /EADDRINUSE|address already in use|port \d+ on \S+ is taken/i.test(line),
+  );
+}
+
+export function portTaken({ crashes }: Ended): Doubt | undefined {
+  const node = crashes.find(lostItsPort)?.node;
+  if (node === undefined) return undefined;
+  return {
+    reason: 'not-recovered',
+    why: `${node} could not restart because its port was in use. Another program may have taken the port, or the server does not set SO_REUSEADDR.`,
+    detail: { nodes: [[node, 'down']] },
+  };
+}
+
+export function wrongResponse({ wrongResponse: wrong }: Clients): Doubt | undefined {
+  if (wrong === undefined) return undefined;
+  const { node, steps, expected, actual } = wrong;
+  const before = steps.length > 1 ? `, after ${list(steps.slice(0, -1))}` : '';
+  return {
+    reason: 'initial-check',
+    why: `${steps.at(-1)} gave a wrong response on a fresh key${before}: expected ${expected}, got ${actual}. No fault and no other client was active on ${node}, so suspect the client first: docs/targets.md lists what invoke() must return. If the client is right, --skip-initial-check runs the test anyway.`,
+    detail: { node, steps, expected, actual },
+  };
+}
+
+export function noResponse({ tally }: Clients): Doubt | undefined {
+  if (tally?.invoked === 0 && tally.connectError !== undefined)
+    return { reason: 'no-response', why: `No client could connect: ${tally.connectError}` };
+  const silent = tally?.unanswered ?? [];
+  if (silent.length === 0) return undefined;
+  const each = silent.map(
+    ({ operation, attempts, lastError }) =>
+      `${operation} never succeeded in ${count(attempts)} attempts (last error: ${lastError})`,
+  );
+  return {
+    reason: 'no-response',
+    why: `${list(each)}. The run says nothing about ${silent.length === 1 ? 'this operation' : 'these operations'}. Check the client first, then the nodes' logs.`,
+    detail: { operations: silent.map(({ operation }) => operation) },
+  };
+}
+
+export function notWritable({ finalWrite }: Clients): Doubt | undefined {
+  if (finalWrite?.node !== null) return undefined;
+  return {
+    reason: 'not-recovered',
+    why: `The cluster did not recover: no node accepted a write after all faults were healed (${byNode(finalWrite.failures)}).`,
+    detail: { nodes: Object.entries(finalWrite.failures) },
+  };
+}
+
+export function notReplicated({ finalWrite }: Clients): Doubt | undefined {
+  const { node, failures = {} } = finalWrite ?? {};
+  const lagging = Object.keys(failures);
+  if (lagging.length === 0) return undefined;
+  return {
+    reason: 'not-recovered',
+    why: `${list(lagging)} did not catch up: the final write, which ${node} accepted, never appeared there (${byNode(failures)}). Only the other replicas were compared.`,
+    detail: { nodes: Object.entries(failures) },
+  };
+}
+
+/** Groups nodes with the same error: `n1, n2: timeout; n3: read-only`. */
+function byNode(errors: Readonly<Record<string, string>>): string {
+  const groups = Map.groupBy(Object.keys(errors), (node) => errors[node]);
+  return [...groups].map(([error, nodes]) => `${nodes.join(', ')}: ${error}`).join('; ');
+}
+
+/** A livelock proves no violation: on real nodes, limited bandwidth and processor time may end it. */
+export function livelock({ text, timeNs }: Broken): Doubt {
+  return {
+    reason: 'livelock',
+    why: `The simulation was stopped ${(timeNs / 1e9).toFixed(3)} s into the run by a livelock or message storm. ${text}`,
+  };
+}
+
+/** What held the system together ended: later answers prove nothing, and nobody could look at the replicas. */
+export function holderGone({ text, log, timeNs }: Gone): Doubt {
+  const last = log.at(-1);
+  return {
+    reason: 'holder-gone',
+    why: `${text}, ${(timeNs / 1e9).toFixed(1)} s into the run${last === undefined ? '' : `; the last line of its log: ${last}`}. The replicas end with it, so this says nothing of them. Was it killed, or the machine out of memory? Run the seed again.`,
+    detail: { log },
+  };
+}
+
+/** The replicas lost all data: this matters more than any other doubt. */
+export function allLost({ notRecovered: nodes }: Waiting): Doubt | undefined {
+  const lost = nodes.filter(({ state }) => state === 'lost').map(({ node }) => node);
+  if (lost.length === 0) return undefined;
+  return {
+    reason: 'lost',
+    why: `${list(lost)} ${lost.length === 1 ? 'says' : 'say'} that the data is lost: every member that held it was down at one time, and the protocol keeps data in memory. What was written is gone, and the replicas refuse every operation rather than answer from nothing. On a running cluster, hermes cluster reset starts again with an empty store.`,
+    detail: { nodes: lost },
+  };
+}
+
+export function notRecovered({ notRecovered: nodes }: Waiting): Doubt | undefined {
+  if (nodes.length === 0) return undefined;
+  const said = nodes.map(({ node, state }) => `${node} (${state})`);
+  return {
+    reason: 'not-recovered',
+    why: `${list(said)} did not serve again after everything was healed. Keys were read on the other nodes only. The nodes' logs and events.jsonl may say why.`,
+    detail: { nodes: nodes.map(({ node, state }) => [node, state]) },
+  };
+}
+
+function list(words: readonly string[]): string {
+  return words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`;
+}
+
+export function notServed({ notServed: missing }: Waiting): Doubt | undefined {
+  const [first] = missing;
+  if (first === undefined) return undefined;
+  const more = missing.length === 1 ? '' : `, and ${missing.length - 1} more like it`;
+  return {
+    reason: 'not-served',
+    why: `key ${first.key} was not served by ${first.node} after everything was healed (${first.error})${more}. The values on these replicas are unknown. The nodes' logs may say why.`,
+    detail: { missing: missing.map(({ node, key, error }) => [node, key, error]) },
+  };
+}
+
+/** Kinds of faults of which none had an effect. In a run that was cut short only faults that began count. */
+function missingKinds({ faults, interrupted }: Struck): FaultKind[] {
+  const begun = interrupted ? faults.filter(({ startNs }) => startNs !== undefined) : faults;
+  const kinds = [...new Set(begun.map(({ fault }) => fault.kind))];
+  return kinds.filter((kind) => !begun.some(({ fault, bitten }) => fault.kind === kind && bitten));
+}
+
+export function notApplied(driven: Struck): Doubt | undefined {
+  const missing = missingKinds(driven);
+  if (missing.length === 0) return undefined;
+  const error = driven.faults.find(
+    (record) => missing.includes(record.fault.kind) && record.error !== undefined,
+  )?.error;
+  return {
+    reason: 'fault-not-applied',
+    why: `${missing.join(' and ')} ${missing.length === 1 ? 'was' : 'were'} asked for and never had an effect${error === undefined ? '' : ` (${error})`}: the run does not show what it was meant to show. Try another seed, more time (--time-limit), or --allow-missing-faults.`,
+    detail: { missing },
+  };
+}

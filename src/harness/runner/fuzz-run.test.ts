@@ -1,0 +1,67 @@
+/** A verdict outlives whatever fails beside it. */
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { testFolder } from '../../history/folder.case.ts';
+import { type FuzzRunOptions, fuzzRun } from './fuzz-run.ts';
+import { prepareTest } from '../plan/test-setup.ts';
+
+const store = testFolder();
+
+const setup = await prepareTest({
+  runtime: 'sim',
+  bugs: ['read-while-invalid'],
+  ops: 200,
+  nodes: 3,
+});
+
+async function run(more: Partial<FuzzRunOptions>, onChecking?: (dir: string) => void) {
+  let dir = '';
+  const options: FuzzRunOptions = {
+    store,
+    keep: 'never',
+    allowMissingFaults: true,
+    check: { timeLimitS: undefined, memoryMb: undefined },
+    interrupt: new AbortController().signal,
+    abort: new AbortController().signal,
+    ...more,
+  };
+  return fuzzRun(setup, 1, options, {
+    onPlan: (_, folder) => void (dir = folder.dir),
+    onChecking: () => onChecking?.(dir),
+  });
+}
+
+describe('the verdict stands', () => {
+  test('where the drawing breaks and the page cannot be written', async () => {
+    const { verdict, results } = await run({
+      draw: () => {
+        throw new Error('no ink');
+      },
+      page: ({ results: { files } }) => {
+        rmSync(files['dir'] ?? '', { recursive: true });
+        return 'a page';
+      },
+    });
+    expect(verdict.valid).toBe(false);
+    expect(results.notes.join('\n')).toMatch(/throughput\.svg: no ink\n.*report\.html cannot be/);
+    expect(results.files).not.toHaveProperty('throughput');
+    expect(results.files).not.toHaveProperty('report');
+    expect(results.files).not.toHaveProperty('results');
+  });
+
+  test('where the folder is gone before the check', async () => {
+    const whole = await run({});
+    expect(existsSync(whole.folder.results)).toBe(true);
+    const gone = await run({}, (dir) => rmSync(dir, { recursive: true }));
+    expect(gone.verdict).toMatchObject({ valid: false, operations: whole.verdict.operations });
+    expect(gone.results.anomalies).toEqual(whole.results.anomalies);
+    expect(gone.results.notes.join()).toMatch(/history\.jsonl/);
+  });
+
+  test('and files that were written are named', async () => {
+    const { results } = await run({ draw: () => '<svg/>', page: () => 'a page' });
+    expect(readFileSync(results.files['report'] ?? '', 'utf8')).toBe('a page');
+    expect(readFileSync(results.files['throughput'] ?? '', 'utf8')).toBe('<svg/>');
+    expect(results.notes.join()).not.toMatch(/written|cannot/);
+  });
+});

@@ -1,0 +1,44 @@
+/** The first line of a history: what a checker must know, so that it can be judged without its plan. */
+import { isConsistencyModel } from '../../checkers/elle/models.ts';
+import type { Workload } from '../clients/workload.ts';
+import type { HistoryHeader } from '../../history/event.ts';
+import { given } from './given.ts';
+import type { Plan } from '../plan/plan.ts';
+
+/** These checks fail on stale reads, so they run only if the mode promises them. */
+const PROMISES: ReadonlySet<string> = new Set(['linearizable', 'session-guarantees', 'counter']);
+
+/**
+ * The workload's checks; a mode that promises less than linearizability is judged by what it does promise:
+ * transactions by consistency models, single operations by checkers.
+ */
+function checksFor(
+  { mode, expect }: Plan,
+  { checks, needs }: Workload,
+): Pick<HistoryHeader, 'checks' | 'consistencyModels'> {
+  const asked = expect ?? mode?.promises;
+  if (asked === undefined) return { checks };
+  const models = asked.filter(isConsistencyModel);
+  if (checks.includes('elle'))
+    return { checks, ...(models.length > 0 && { consistencyModels: models }) };
+  if (asked.includes('linearizable')) return { checks };
+  const own = checks.filter((name) => !PROMISES.has(name));
+  // Session guarantees are about reads. A workload without reads keeps its own checks, if it has any left.
+  if (expect === undefined && !needs.includes('read'))
+    return { checks: own.some((name) => name !== 'stats') ? own : checks };
+  const promised = asked.filter((name) => !isConsistencyModel(name));
+  return {
+    checks: [...new Set([...promised, ...own])],
+  };
+}
+
+export function headerOf(plan: Plan, workload: Workload): Omit<HistoryHeader, 'hermes'> {
+  const { name, model, initial, elementBytes } = workload;
+  return {
+    workload: name,
+    ...checksFor(plan, workload),
+    ...given({ model, initial, elementBytes }),
+    seed: plan.seed,
+    nodes: plan.nodes,
+  };
+}

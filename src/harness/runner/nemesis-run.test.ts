@@ -1,0 +1,126 @@
+import { expect, test } from 'vitest';
+import type { Fault, FaultReport } from '../nemesis/fault.ts';
+import type { NemesisEvent } from '../../history/event.ts';
+import { NemesisRun } from './nemesis-run.ts';
+
+const CUT: Fault = {
+  id: 1,
+  kind: 'partition',
+  shape: 'one',
+  atNs: 1e9,
+  forNs: 1e9,
+  nodes: ['n1'],
+  links: [['n1', 'n2']],
+  params: {},
+};
+const STILL_ON: Partial<FaultReport> = { bitten: false, left: true, error: 'it is still on: busy' };
+
+/** Virtual time, and a system whose faults cannot be undone for the first `stuck` times. */
+function lab(stuck: number, ...faults: readonly Fault[]) {
+  let now = 0;
+  let timers: { ns: number; fn: () => void }[] = [];
+  const undos: number[] = [];
+  const base: FaultReport = { id: 1, links: [], nodes: [], counters: {}, bitten: true };
+  const system = {
+    nowNs: () => now,
+    at: (ns: number, fn: () => void) => {
+      const timer = { ns, fn };
+      timers = [...timers, timer].toSorted((a, b) => a.ns - b.ns);
+      return () => void (timers = timers.filter((each) => each !== timer));
+    },
+    inject: (_: Fault, done: (report: FaultReport) => void) => done(base),
+    undo: (_: number, done: (report: FaultReport) => void) => {
+      undos.push(now);
+      done(undos.length <= stuck ? { ...base, ...STILL_ON } : base);
+    },
+  };
+  const events: string[] = [];
+  const recorder = {
+    nemesis: (f: string, value: NemesisEvent['value']) => {
+      events.push(f);
+      return { f, value } as unknown as NemesisEvent;
+    },
+  };
+  let over = 0;
+  const run = new NemesisRun({
+    system,
+    recorder,
+    faults: faults.length > 0 ? faults : [CUT],
+    onDone: () => (over = now),
+  });
+  return {
+    run,
+    system,
+    undos,
+    events,
+    untilIdle: () => {
+      for (let next = timers.shift(); next !== undefined; next = timers.shift()) {
+        now = Math.max(now, next.ns);
+        next.fn();
+      }
+      return over;
+    },
+  };
+}
+
+test('a fault that cannot be undone at first is tried again, and is no error once it is gone', () => {
+  const { run, undos, events, untilIdle } = lab(2);
+  run.start();
+  expect(untilIdle()).toBe(3e9);
+  expect(undos).toEqual([2e9, 2.5e9, 3e9]);
+  expect(events).toEqual(['start partition', 'stop partition']);
+  expect(run.records[0]).toMatchObject({ endNs: 2e9, stopNs: 3e9, bitten: true });
+  expect(run.records[0]?.error).toBeUndefined();
+});
+
+test('one that stays all the same is told, and the run goes on to its end', () => {
+  const { run, undos, untilIdle } = lab(100);
+  run.start();
+  expect(untilIdle()).toBe(4e9);
+  expect(undos).toHaveLength(5);
+  expect(run.records[0]?.error).toBe('it is still on: busy');
+});
+
+test('a fault that waits for an operation strikes right after the next one', () => {
+  const waiting = { ...CUT, after: 'compact' };
+  const struck = (...told: readonly (readonly [ns: number, f: string])[]) => {
+    const { run, system, untilIdle } = lab(0, waiting);
+    run.start();
+    for (const [ns, f] of told) system.at(ns, () => run.after(f));
+    untilIdle();
+    return [run.records[0]?.startNs, run.records[0]?.endNs];
+  };
+  expect(
+    struck([0.5e9, 'compact'], [1.1e9, 'put'], [1.2e9, 'compact'], [1.3e9, 'compact']),
+  ).toEqual([1.2e9, 2.2e9]);
+  expect(struck([1.1e9, 'put'])).toEqual([2e9, 3e9]);
+});
+
+test('faults that wait are never on together, whether their operation comes or not', () => {
+  const waiting = { ...CUT, after: 'compact' };
+  const { run, system, untilIdle } = lab(0, waiting, { ...waiting, id: 2, atNs: 2.2e9 });
+  run.start();
+  for (const ns of [1.9e9, 2.5e9]) system.at(ns, () => run.after('compact'));
+  untilIdle();
+  const times = run.records.map(({ startNs, endNs }) => [startNs, endNs]);
+  expect(times).toEqual([
+    [1.9e9, 2.9e9],
+    [3.2e9, 4.2e9],
+  ]);
+  const late = lab(0, waiting, { ...waiting, id: 2, atNs: 1.5e9 });
+  late.run.start();
+  late.untilIdle();
+  expect(late.run.records.map(({ startNs }) => startNs)).toEqual([2e9, 3e9]);
+});
+
+test('a run without a system any more begins and undoes nothing', () => {
+  for (const begun of [false, true]) {
+    const { run, undos, events, untilIdle } = lab(0);
+    run.start();
+    if (begun) run.stop();
+    run.abandon();
+    expect(untilIdle()).toBe(0);
+    expect(undos).toEqual([]);
+    expect(events).toEqual([]);
+  }
+});

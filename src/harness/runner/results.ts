@@ -1,0 +1,275 @@
+/**
+ * `results.json`, which is also what `hermes fuzz --json` prints: the verdict and the figures of one
+ * run. Plain data; nothing in it needs the program to be read.
+ */
+import type { NodeName } from '../../base/operation.ts';
+import type { Anomaly, Unknown, Valid, Verdict } from '../../checkers/verdict.ts';
+import type { Fault } from '../nemesis/fault.ts';
+import { faultText } from '../nemesis/fault-text.ts';
+import type { HistoryEvent } from '../../history/event.ts';
+import type { RunFolder } from '../../history/store.ts';
+import type { Driven } from './driven.ts';
+import type { FaultRecord } from './nemesis-run.ts';
+import { given } from './given.ts';
+import type { Plan } from '../plan/plan.ts';
+import { type FaultService, type KindService, measureService, serviceByKind } from './service.ts';
+import type { OperationFigures } from './tally.ts';
+
+export interface FaultResult
+  extends
+    Pick<Fault, 'id' | 'kind' | 'shape'>,
+    Pick<FaultRecord, 'nodes' | 'links' | 'bitten' | 'counters'> {
+  /** In words: `partition halves {n1 n2 | n3}`. */
+  readonly text: string;
+  /** Since the run began; null: it was never begun. */
+  readonly startMs: number | null;
+  readonly stopMs: number | null;
+  /** Longest time for which clients of running nodes got nothing while it was on; null: not begun. */
+  readonly gapMs: number | null;
+  /** From its end until all nodes served again; null: not seen. */
+  readonly recoveryMs: number | null;
+  readonly error?: string;
+}
+
+/** How late the recorder's event loop was, in ms: its time stamps are no more exact than that. */
+export interface LoopDelay {
+  readonly p50Ms: number;
+  readonly p99Ms: number;
+  readonly maxMs: number;
+}
+
+/** What every JSON document about a history says of its verdict. */
+export interface VerdictDocument {
+  readonly valid: Verdict['valid'];
+  readonly anomalies: readonly Anomaly[];
+  readonly reason?: Unknown['reason'];
+  readonly why?: string;
+  readonly ops: number;
+  readonly keys: number;
+  readonly checker: string;
+  readonly checkMs: number | null;
+  /** Invalid: the operations that suffice to show it, with their outcomes. */
+  readonly evidence: readonly HistoryEvent[];
+  readonly power?: Valid['power'];
+  readonly weak?: boolean;
+  /** Transactions: which consistency models were asked for, which are refuted. */
+  readonly consistency?: Verdict['consistency'];
+  /** The result of each property (`set`, `counter`, …), with its numbers. */
+  readonly properties?: Verdict['properties'];
+  /** True: nothing but properties was judged. */
+  readonly onlyProperties?: true;
+}
+
+/** The first violation that was seen while the run went on. */
+export interface SeenResult {
+  /** Since the run began. */
+  readonly atMs: number;
+  /** The operation whose beginning or end proved the violation. */
+  readonly f: string;
+  readonly key: number | string | null;
+  readonly event: number;
+  /** True: the run ended because of it (`--stop-on-violation`). */
+  readonly stopped: boolean;
+}
+
+type Planned = 'seed' | 'system' | 'build' | 'protocol' | 'bugs' | 'runtime' | 'hosts' | 'nodes';
+
+export interface Results extends VerdictDocument, Pick<Plan, Planned | 'skipped' | 'caveat'> {
+  readonly workload: string;
+  readonly clients: number;
+  readonly durationMs: number;
+  /** Cut short on request. */
+  readonly interrupted: boolean;
+  /** Outcomes of the clients' operations, without the `finalReads`. */
+  readonly outcomes: Readonly<Record<'ok' | 'mismatch' | 'fail' | 'info', number>>;
+  /** Reads of every key on every node, after everything was healed. */
+  readonly finalReads: number;
+  /** The write that ended the run. It is absent if the run had none. */
+  readonly finalWrite?: Driven['finalWrite'];
+  readonly operations: Readonly<Record<string, OperationFigures>>;
+  /** Client errors, most frequent first. `#` stands for a number that varies. */
+  readonly errors: readonly { readonly error: string; readonly count: number }[];
+  readonly faults: readonly FaultResult[];
+  /** Figures of the faults by kind. */
+  readonly faultKinds: readonly KindService[];
+  readonly service: { readonly longestGapMs: number; readonly longestGapNode: NodeName | null };
+  /** The first and the last epoch of the views that nodes were in; null: none named a view. */
+  readonly epochs: { readonly first: number; readonly last: number } | null;
+  /** The leaders in order, each with its term (`term 3`), where nodes tell it. */
+  readonly leaders?: readonly { readonly node: NodeName; readonly of: string }[];
+  readonly recorder: { readonly loopDelay: LoopDelay };
+  /** Simulated runs: a hash of everything that happened; equal for equal plans. */
+  readonly traceHash?: string;
+  /** The violation that was found while the run went on; null: none. */
+  readonly seen: SeenResult | null;
+  /** What only the check at the end could judge, and why. Checks have their names, keys their numbers. */
+  readonly judgedLate: readonly string[];
+  readonly notes: readonly string[];
+  /** Machines that went away in mid-run, and the nodes there; absent: none. */
+  readonly lostHosts?: Driven['lostHosts'];
+  /** The last lines of each node's log, if the cluster did not recover. */
+  readonly logs?: Readonly<Record<NodeName, readonly string[]>>;
+  /** What could not be cleaned up. */
+  readonly left: readonly string[];
+  readonly files: Readonly<Record<string, string>>;
+  /** The line that repeats the run. */
+  readonly again: string;
+}
+
+/** The results of a run in short. */
+export type RunOutcome = Pick<
+  Results,
+  'seed' | 'system' | 'workload' | 'durationMs' | 'valid' | 'reason' | 'why' | 'anomalies' | 'again'
+>;
+
+export interface ResultParts {
+  readonly plan: Plan;
+  readonly verdict: Verdict;
+  readonly driven: Driven;
+  readonly events: readonly HistoryEvent[];
+  readonly loopDelay: LoopDelay;
+  readonly traceHash?: string | undefined;
+  readonly folder: RunFolder;
+  readonly again: string;
+  readonly left: readonly string[];
+  readonly logs?: Results['logs'];
+}
+
+/** Puts everything together. */
+export function makeResults(parts: ResultParts): Results {
+  const { plan, verdict, driven, events, folder } = parts;
+  const lost = driven.lostHosts?.flatMap(({ nodes }) => nodes) ?? [];
+  const stayed = ({ node = '' }: { readonly node?: NodeName }): boolean => !lost.includes(node);
+  const service = measureService(
+    events.filter(stayed),
+    driven.faults,
+    driven.changes.filter(stayed),
+  );
+  const { tally } = driven;
+  return {
+    ...verdictPart(verdict),
+    evidence: verdict.valid === false ? evidenceOf(verdict.anomalies, events) : [],
+    ...given({ caveat: plan.caveat }),
+    seed: plan.seed,
+    workload: plan.workload.name,
+    system: plan.system,
+    ...(plan.build !== undefined && { build: plan.build }),
+    protocol: plan.protocol,
+    bugs: plan.bugs,
+    runtime: plan.runtime,
+    ...(plan.hosts !== undefined && { hosts: plan.hosts }),
+    nodes: plan.nodes,
+    clients: plan.clients.count,
+    durationMs: Math.round(driven.durationNs / 1e6),
+    interrupted: driven.interrupted,
+    outcomes: tally.outcomes,
+    finalReads: events.filter(({ type }) => type === 'invoke').length - tally.invoked,
+    ...given({ finalWrite: driven.finalWrite }),
+    operations: tally.figures(),
+    errors: [...tally.errors]
+      .map(([error, count]) => ({ error, count }))
+      .sort((a, b) => b.count - a.count),
+    faults: driven.faults.map((record) => faultResult(record, plan.nodes, service.faults)),
+    faultKinds: serviceByKind(driven.faults, service),
+    skipped: plan.skipped,
+    service: { longestGapMs: service.longestGapMs, longestGapNode: service.longestGapNode ?? null },
+    epochs: epochsOf(driven),
+    ...leadersOf(driven),
+    recorder: { loopDelay: parts.loopDelay },
+    ...(parts.traceHash !== undefined && { traceHash: parts.traceHash }),
+    seen: seenOf(driven),
+    judgedLate: driven.judgedLate,
+    notes: driven.notes,
+    ...(driven.lostHosts !== undefined && { lostHosts: driven.lostHosts }),
+    ...given({ logs: parts.logs }),
+    left: parts.left,
+    files: {
+      dir: folder.dir,
+      plan: folder.plan,
+      history: folder.history,
+      results: folder.results,
+      events: folder.events,
+      nodes: folder.nodes,
+    },
+    again: parts.again,
+  };
+}
+
+/** The part of the document that the verdict gives. The caller adds the evidence, which needs the history. */
+export function verdictPart(verdict: Verdict): Omit<VerdictDocument, 'evidence'> {
+  const { valid, checker, operations, keys, checkMs } = verdict;
+  const { consistency, properties, onlyProperties } = verdict;
+  return {
+    valid,
+    anomalies: verdict.valid === false ? verdict.anomalies : [],
+    ...(verdict.valid === 'unknown' && { reason: verdict.reason, why: verdict.why }),
+    ...(verdict.valid === true && given({ power: verdict.power, weak: verdict.weak })),
+    ops: operations,
+    keys,
+    checker,
+    checkMs: checkMs ?? null,
+    ...given({ consistency, properties, onlyProperties }),
+  };
+}
+
+/** The operations that the anomalies name: their invocations and completions, in order. */
+export function evidenceOf(
+  anomalies: readonly Anomaly[],
+  events: readonly HistoryEvent[],
+): HistoryEvent[] {
+  const wanted = new Set(
+    anomalies.flatMap(({ operations, optional }) => [...operations, ...(optional ?? [])]),
+  );
+  const open = new Set<unknown>();
+  return events.filter((event) => {
+    if (event.type !== 'invoke') return open.delete(event.process);
+    if (wanted.has(event.index)) open.add(event.process);
+    return wanted.has(event.index);
+  });
+}
+
+function seenOf({ violation }: Pick<Driven, 'violation'>): SeenResult | null {
+  if (violation === undefined) return null;
+  const { key = null, invoke, timeNs, stopped } = violation;
+  return { atMs: Math.round(timeNs / 1e6), f: invoke.f, key, event: invoke.index, stopped };
+}
+
+function leadersOf({ changes }: Driven): Pick<Results, 'leaders'> {
+  const leaders = changes.flatMap((change) =>
+    change.type === 'role' && change.of !== undefined ? [{ node: change.node, of: change.of }] : [],
+  );
+  return leaders.length === 0 ? {} : { leaders };
+}
+
+function epochsOf({ changes }: Pick<Driven, 'changes'>): Results['epochs'] {
+  const epochs = changes.flatMap((change) =>
+    // Epoch 0: the node has not been told of any view yet.
+    change.type === 'view' && change.epoch > 0 ? [change.epoch] : [],
+  );
+  return epochs.length === 0 ? null : { first: Math.min(...epochs), last: Math.max(...epochs) };
+}
+
+function faultResult(
+  record: FaultRecord,
+  nodes: readonly NodeName[],
+  service: Readonly<Record<number, FaultService>>,
+): FaultResult {
+  const { fault, startNs, stopNs, bitten, counters, links, error } = record;
+  const ms = (ns: number | undefined): number | null =>
+    ns === undefined ? null : Math.round(ns / 1e4) / 100;
+  return {
+    id: fault.id,
+    kind: fault.kind,
+    shape: fault.shape,
+    text: faultText({ ...fault, nodes: record.nodes, links }, nodes),
+    nodes: record.nodes,
+    links,
+    startMs: ms(startNs),
+    stopMs: ms(stopNs),
+    bitten,
+    counters,
+    gapMs: service[fault.id]?.gapMs ?? null,
+    recoveryMs: service[fault.id]?.recoveryMs ?? null,
+    ...(error !== undefined && { error }),
+  };
+}

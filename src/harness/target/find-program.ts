@@ -1,0 +1,164 @@
+/** The programs of other people's systems on this machine: where they are, and which build it is. */
+import { execFile } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { createReadStream, globSync } from 'node:fs';
+import { delimiter, dirname, resolve } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { promisify } from 'node:util';
+import { UserError } from '../../base/user-error.ts';
+import type { NeededProgram, Program, Target } from '../target.ts';
+import { findTool, isTool } from '../cluster/netns/tool.ts';
+
+/** What was tested, so that it can be told from other builds. */
+export interface Build {
+  /** Of the program; of a container image, its name. */
+  readonly path: string;
+  /** As the program tells it; absent: it does not. */
+  readonly version?: string;
+  readonly sha256: string;
+}
+
+const VERSION_WITHIN_MS = 10_000;
+
+/** Undefined: it is not installed. */
+export function findProgram(need: NeededProgram): string | undefined {
+  const { program, folders = [] } = need;
+  const patterns = need.from === undefined ? folders : [...folders, `${folderOf(need)}/bin`];
+  // Earlier patterns take precedence, and within a pattern the newest version does.
+  const own = patterns.flatMap((pattern) => globSync(pattern).sort(byNumber).toReversed());
+  return findTool(program, own);
+}
+
+function byNumber(a: string, b: string): number {
+  return a.localeCompare(b, 'en', { numeric: true });
+}
+
+/** Which build the file is. */
+export async function buildOf(path: string, { version }: NeededProgram): Promise<Build> {
+  const hash = createHash('sha256');
+  await pipeline(createReadStream(path), hash);
+  const said = version === undefined ? undefined : await versionOf(path, version);
+  return { path, ...(said !== undefined && { version: said }), sha256: hash.digest('hex') };
+}
+
+export async function versionOf(
+  path: string,
+  args: readonly string[],
+): Promise<string | undefined> {
+  const limits = { timeout: VERSION_WITHIN_MS };
+  const said = await promisify(execFile)(path, [...args], limits).catch(() => undefined);
+  return versionIn(`${said?.stdout ?? ''}${said?.stderr ?? ''}`);
+}
+
+/** The first number with a dot in what a program says. */
+export function versionIn(said: string): string | undefined {
+  return /\d+(?:\.\d+)+[-\w.]*/.exec(said)?.[0];
+}
+
+/**
+ * The build under test: that of `bin`, else the one that is installed. Throws a `UserError` with the line
+ * that installs what is missing. Undefined: the target names no programs.
+ */
+export async function chosenBuild(
+  { name, needs = [] }: Target,
+  bin: string | undefined,
+): Promise<Build | undefined> {
+  const [main] = needs;
+  if (main === undefined) {
+    if (bin === undefined) return undefined;
+    throw new UserError(`--bin: ${name} does not say which program it starts.`, 'Leave it out.');
+  }
+  // What comes with a build of one's own lies beside it.
+  const beside = bin === undefined ? [] : [dirname(resolve(bin))];
+  const found = needs.map((need) =>
+    findProgram({ ...need, folders: [...beside, ...(need.folders ?? [])] }),
+  );
+  const missing = needs.filter((_, i) => found[i] === undefined && !(i === 0 && bin !== undefined));
+  if (missing.length > 0)
+    throw new UserError(
+      `${name} needs ${missing.map(({ program }) => program).join(', ')}, which this machine lacks.`,
+      `${installLine(missing)}${missing.includes(main) ? ', or name a build of your own: --bin PATH' : ''}`,
+    );
+  if (bin !== undefined && !isTool(bin))
+    throw new UserError(
+      `${bin} is no program that can be run.`,
+      `Give the path of ${main.program}.`,
+    );
+  return buildOf(resolve(bin ?? (found[0] as string)), main);
+}
+
+const PACKAGE_MANAGERS = ['apt-get', 'dnf', 'brew'] as const;
+type PackageManager = (typeof PACKAGE_MANAGERS)[number];
+
+/** Maps the Debian packages that targets name to their equivalents in RHEL and Homebrew, where there is one. */
+const EQUIVALENTS: Readonly<Record<string, Partial<Record<PackageManager, string>>>> = {
+  'default-jre-headless': { dnf: 'java-headless', brew: 'openjdk' },
+  'etcd-server': { brew: 'etcd' },
+  'galera-4': { dnf: 'mariadb-server-galera' },
+  'mariadb-server': { dnf: 'mariadb-server', brew: 'mariadb' },
+  postgresql: { dnf: 'postgresql-server', brew: 'postgresql@18' },
+  'redis-server': { dnf: 'redis', brew: 'redis' },
+  rsync: { dnf: 'rsync', brew: 'rsync' },
+  'valkey-server': { dnf: 'valkey', brew: 'valkey' },
+  zookeeper: { brew: 'zookeeper' },
+};
+
+/** Returns null if this machine has none of the known package managers. */
+function findPackageManager(): PackageManager | null {
+  return PACKAGE_MANAGERS.find((manager) => findTool(manager) !== undefined) ?? null;
+}
+
+/** Returns the command line that installs the programs, or advice for those without a known package. */
+export function installLine(
+  needs: readonly NeededProgram[],
+  manager: PackageManager | null = findPackageManager(),
+): string {
+  const packages = new Set<string>();
+  const conda: string[] = [];
+  const manual: string[] = [];
+  for (const need of needs) {
+    const name =
+      manager === 'apt-get' ? need.package : manager && EQUIVALENTS[need.package]?.[manager];
+    if (need.from !== undefined)
+      conda.push(`micromamba create -p ${folderOf(need)} -c ${need.from} ${need.package}`);
+    else if (name) packages.add(name);
+    else manual.push(need.program);
+  }
+  const system = packages.size > 0 ? [`${manager} install ${[...packages].join(' ')}`] : [];
+  const advice = manual.length > 0 ? `install ${manual.join(', ')} in a directory of the PATH` : '';
+  return [[...system, ...conda].join(' && '), advice].filter(Boolean).join(', and ');
+}
+
+/** Where a package that is not Debian's is installed, all that it needs beside it. */
+function folderOf(need: NeededProgram): string {
+  return `/opt/${need.package}`;
+}
+
+/** The target with this build in the place of its own program; others are looked for beside it first. */
+export function withBuild(target: Target, build: Build | undefined): Target {
+  const [main] = target.needs ?? [];
+  if (main === undefined || build === undefined) return target;
+  const chosen = ([name = '', ...args]: readonly string[]): readonly [string, ...string[]] => [
+    name === main.program ? build.path : name,
+    ...args,
+  ];
+  const { program } = target;
+  const { version } = build;
+  const versioned: Target =
+    program === undefined || version === undefined
+      ? target
+      : { ...target, program: (node, start) => program.call(target, node, { ...start, version }) };
+  return withProgram(versioned, (asked) => {
+    const [command] = chosen([asked.command]);
+    const beside = asked.beside?.map(chosen);
+    const path = [dirname(build.path), process.env['PATH'], '/usr/sbin', '/sbin'].join(delimiter);
+    return { ...asked, command, ...(beside && { beside }), env: { PATH: path, ...asked.env } };
+  });
+}
+
+/** The target with what `change` makes of its program. */
+export function withProgram(target: Target, change: (asked: Program) => Program): Target {
+  const { program } = target;
+  if (program === undefined) return target;
+  return { ...target, program: (node, start) => change(program.call(target, node, start)) };
+}

@@ -1,0 +1,41 @@
+import { expect, test } from 'vitest';
+import type { NodeInfo, Target } from '../target.ts';
+import { specOf, withSpec } from './target-spec.ts';
+import { usedAs } from './used-as.ts';
+
+const BUILD = { path: '/mine/some-db', sha256: 'ab' };
+
+function db(mode = 'strict'): Target {
+  return {
+    name: 'some-db',
+    needs: [{ program: 'some-db', package: 'some-db' }],
+    operations: ['read'],
+    inMode: db,
+    program: () => ({
+      command: 'some-db',
+      args: [mode],
+      env: { SOME_DB_LOG_LEVEL: '1', LOG_LEVEL: '2' },
+    }),
+    ready: async () => {},
+    connect: () => Promise.reject(new Error('not here')),
+  };
+}
+
+test('mode, build and arguments come together, and later processes know them', () => {
+  const own = withSpec(db(), { kind: 'module', path: '/some-db.ts', name: 'some-db' });
+  const chosen = { mode: 'loose', build: BUILD, args: ['--fast'] };
+  const used = usedAs(own, chosen);
+  const start = { bootstrap: true, founders: [] };
+  expect(used.program?.({} as NodeInfo, start)).toMatchObject({
+    command: BUILD.path,
+    args: ['loose', '--fast'],
+  });
+  expect(specOf(used)).toEqual({ ...specOf(own), ...chosen });
+  expect(usedAs(own, {}).program?.({} as NodeInfo, start).args).toEqual(['strict']);
+});
+
+test('a flag takes the place of the variable that sets the same', () => {
+  const used = usedAs(db(), { args: ['--log-level=3', '--kind', 'size'] });
+  const program = used.program?.({} as NodeInfo, { bootstrap: true, founders: [] });
+  expect(program?.env).toEqual({ LOG_LEVEL: '2' });
+});

@@ -1,0 +1,224 @@
+/**
+ * RESP on the client's side: the types of replies (RESP2 and RESP3), a parser for replies, and the encoding of
+ * requests. The server's side is in `resp-request.ts` and `resp-write.ts`.
+ */
+
+import { utf8Bytes, utf8Text } from '../../base/encodings.ts';
+import { joined } from '../../base/memory.ts';
+
+/** Versions of the protocol: 2 until the client says `HELLO 3`. */
+export type RespVersion = 2 | 3;
+
+/** A reply in either version. A type that RESP2 lacks is sent as the nearest one, and read as that. */
+export type Reply =
+  | { readonly type: 'simple'; readonly text: string }
+  /** `code` is the first word of the line: what decides the outcome. */
+  | { readonly type: 'error'; readonly code: string; readonly message: string }
+  | { readonly type: 'integer'; readonly value: bigint }
+  | { readonly type: 'bulk'; readonly value: Uint8Array }
+  | { readonly type: 'null' }
+  | { readonly type: 'boolean'; readonly value: boolean }
+  | { readonly type: 'double'; readonly value: number }
+  | { readonly type: 'array' | 'set' | 'push'; readonly items: readonly Reply[] }
+  | { readonly type: 'map'; readonly entries: readonly (readonly [Reply, Reply])[] };
+
+export const OK: Reply = { type: 'simple', text: 'OK' };
+
+/** The stream is not RESP, or exceeds a limit: it cannot be read any further. */
+export class RespError extends Error {
+  override name = 'RespError';
+}
+
+/** Largest string in a request or a reply, in bytes: two of them fit into a frame between replicas. */
+export const MAX_BULK_BYTES = 7 * 1024 * 1024;
+/** Longest line in a reply, in bytes. */
+const MAX_LINE_BYTES = 64 * 1024;
+const MAX_REPLY_ITEMS = 1024 * 1024;
+const MAX_DEPTH = 16;
+
+const CR = 13;
+const LF = 10;
+
+/** Encodes a request as an array of bulk strings. */
+export function encodeRequest(args: readonly (string | Uint8Array)[]): Uint8Array {
+  const parts: Uint8Array[] = [utf8Bytes(`*${args.length}\r\n`)];
+  for (const arg of args) {
+    const bytes = typeof arg === 'string' ? utf8Bytes(arg) : arg;
+    parts.push(utf8Bytes(`$${bytes.length}\r\n`), bytes, CRLF);
+  }
+  return joined(parts);
+}
+
+const CRLF = utf8Bytes('\r\n');
+
+/** Reads replies from a stream. Attributes of RESP3 are skipped. */
+export class ReplyParser {
+  #buffer: Uint8Array = new Uint8Array();
+  #at = 0;
+  #pieces: Uint8Array[] = [];
+  #have = 0;
+  /** Number of bytes from `#at` on that are needed before another try can succeed. */
+  #want = 1;
+  readonly #join: (parts: readonly Uint8Array[]) => Uint8Array;
+
+  /** `join` joins arrays of bytes into one. Strings in replies are views of what it returns. */
+  constructor(join = joined) {
+    this.#join = join;
+  }
+
+  push(piece: Uint8Array): void {
+    this.#pieces.push(piece);
+    this.#have += piece.length;
+  }
+
+  /** The next complete reply; undefined: more bytes are needed. Throws a `RespError`. */
+  next(): Reply | undefined {
+    if (this.#pieces.length > 0) {
+      const rest = this.#buffer.length - this.#at;
+      if (rest + this.#have < this.#want) return undefined;
+      this.#buffer = this.#join([this.#buffer.subarray(this.#at), ...this.#pieces]);
+      this.#at = 0;
+      this.#pieces = [];
+      this.#have = 0;
+    }
+    const start = this.#at;
+    this.#want = 1;
+    const reply = this.#value(0);
+    if (reply === undefined) {
+      this.#want = Math.max(this.#want - start, this.#buffer.length - start + 1);
+      this.#at = start;
+    }
+    return reply;
+  }
+
+  #value(depth: number): Reply | undefined {
+    if (depth > MAX_DEPTH) throw new RespError('a reply nested too deeply');
+    const type = this.#buffer[this.#at];
+    if (type === undefined) return undefined;
+    const line = this.#line();
+    if (line === undefined) return undefined;
+    switch (String.fromCharCode(type)) {
+      case '+':
+        return { type: 'simple', text: line };
+      case '-':
+        return errorOf(line);
+      case ':':
+      case '(':
+        return { type: 'integer', value: bigintOf(line) };
+      case '_':
+        return { type: 'null' };
+      case '#':
+        return { type: 'boolean', value: line === 't' };
+      case ',':
+        return { type: 'double', value: doubleOf(line) };
+      case '$':
+        return this.#bulk(line);
+      case '!':
+        return this.#blobError(line);
+      case '=':
+        return this.#verbatim(line);
+      case '*':
+        return this.#items('array', line, depth);
+      case '~':
+        return this.#items('set', line, depth);
+      case '>':
+        return this.#items('push', line, depth);
+      case '%':
+        return this.#map(line, depth);
+      case '|':
+        return this.#map(line, depth) === undefined ? undefined : this.#value(depth + 1);
+      default:
+        throw new RespError(`no reply begins with byte ${type}`);
+    }
+  }
+
+  /** The line after the type byte, without its end; undefined: it has not arrived in full. */
+  #line(): string | undefined {
+    const end = this.#buffer.indexOf(LF, this.#at + 1);
+    if (end < 0) {
+      if (this.#buffer.length - this.#at > MAX_LINE_BYTES) throw new RespError('a line too long');
+      return undefined;
+    }
+    if (this.#buffer[end - 1] !== CR) throw new RespError('a line that does not end in CR LF');
+    const line = utf8Text(this.#buffer.subarray(this.#at + 1, end - 1));
+    this.#at = end + 1;
+    return line;
+  }
+
+  #bytes(line: string): Uint8Array | undefined {
+    const length = countOf(line, MAX_BULK_BYTES * 2);
+    const end = this.#at + length;
+    if (this.#buffer.length < end + 2) {
+      this.#want = end + 2; // counted from the buffer's begin; `next` corrects it
+      return undefined;
+    }
+    if (this.#buffer[end] !== CR || this.#buffer[end + 1] !== LF)
+      throw new RespError('a string that does not end in CR LF');
+    const bytes = this.#buffer.subarray(this.#at, end);
+    this.#at = end + 2;
+    return bytes;
+  }
+
+  #bulk(line: string): Reply | undefined {
+    if (line === '-1') return { type: 'null' };
+    const value = this.#bytes(line);
+    return value && { type: 'bulk', value };
+  }
+
+  #blobError(line: string): Reply | undefined {
+    const bytes = this.#bytes(line);
+    return bytes && errorOf(utf8Text(bytes));
+  }
+
+  /** `=15\r\ntxt:Some string\r\n`: the first four bytes, which name its format, are removed. */
+  #verbatim(line: string): Reply | undefined {
+    const bytes = this.#bytes(line);
+    return bytes && { type: 'bulk', value: bytes.subarray(4) };
+  }
+
+  #items(type: 'array' | 'set' | 'push', line: string, depth: number): Reply | undefined {
+    if (line === '-1') return { type: 'null' };
+    const items: Reply[] = [];
+    for (let left = countOf(line, MAX_REPLY_ITEMS); left > 0; left--) {
+      const item = this.#value(depth + 1);
+      if (item === undefined) return undefined;
+      items.push(item);
+    }
+    return { type, items };
+  }
+
+  #map(line: string, depth: number): Reply | undefined {
+    const entries: [Reply, Reply][] = [];
+    for (let left = countOf(line, MAX_REPLY_ITEMS); left > 0; left--) {
+      const key = this.#value(depth + 1);
+      const value = key && this.#value(depth + 1);
+      if (key === undefined || value === undefined) return undefined;
+      entries.push([key, value]);
+    }
+    return { type: 'map', entries };
+  }
+}
+
+/** The reply to which this line belongs: its first word is the code. */
+export function errorOf(line: string): Reply {
+  const space = line.indexOf(' ');
+  return space < 0
+    ? { type: 'error', code: line, message: '' }
+    : { type: 'error', code: line.slice(0, space), message: line.slice(space + 1) };
+}
+
+function countOf(line: string, most: number): number {
+  const count = /^\d{1,9}$/.test(line) ? Number(line) : Number.NaN;
+  if (!(count <= most)) throw new RespError(`not a length that is accepted: ${line.slice(0, 32)}`);
+  return count;
+}
+
+function bigintOf(line: string): bigint {
+  if (!/^[+-]?\d{1,64}$/.test(line)) throw new RespError(`not an integer: ${line.slice(0, 32)}`);
+  return BigInt(line.startsWith('+') ? line.slice(1) : line);
+}
+
+function doubleOf(line: string): number {
+  const named: Record<string, number> = { inf: Infinity, '-inf': -Infinity, nan: Number.NaN };
+  return named[line] ?? Number(line);
+}

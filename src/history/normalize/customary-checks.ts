@@ -1,0 +1,70 @@
+/**
+ * Workloads of Jepsen and Maelstrom that have a check of their own, by what only they have: accounts with transfers,
+ * ids that are generated, echoes, queues that are drained, `broadcast`, and reads marked as final, which come after the network has recovered. The
+ * sets and counters of Maelstrom need only converge, so no linearizability is asked of them.
+ */
+import { plural } from '../../base/figures.ts';
+import type { Value } from '../../base/operation.ts';
+import type { History, HistoryEvent } from '../event.ts';
+
+/** The history with our names, and the check that its tool makes; others are as they were. */
+export function withCustomaryCheck(history: History): {
+  history: History;
+  notes: readonly string[];
+} {
+  const { events } = history;
+  const check = checkFor(events);
+  if (check === undefined) return { history, notes: [] };
+  const note = `judged by ${check}, as Jepsen or Maelstrom does (by its operations; --model or --checker for another)`;
+  const header = { ...history.header, checks: [check] };
+  if (check !== 'set-full') return { history: { ...history, header }, notes: [note] };
+  let doubled = 0;
+  const plain = events.map((event): HistoryEvent => {
+    if (event.f === 'broadcast') return { ...event, f: 'add' };
+    if (event.f !== 'read' || event.type !== 'ok') return event;
+    // Some languages write an empty list as null.
+    const elements = event.value === null ? [] : event.value;
+    const value = Array.isArray(elements) ? once(elements as readonly Value[]) : elements;
+    if (Array.isArray(elements) && (value as readonly Value[]).length < elements.length) doubled++;
+    return { ...event, value };
+  });
+  const twice = `${plural(doubled, 'read')} ${doubled === 1 ? 'shows' : 'show'} an element twice, which Maelstrom lets pass`;
+  return {
+    history: { ...history, header, events: plain },
+    notes: doubled > 0 ? [note, twice] : [note],
+  };
+}
+
+function checkFor(events: readonly HistoryEvent[]): string | undefined {
+  const fs = new Set(events.map(({ f }) => f));
+  if (fs.has('echo')) return fs.size === 1 ? 'echo' : undefined;
+  if (fs.has('generate')) return fs.size === 1 ? 'unique-ids' : undefined;
+  if (fs.has('transfer') && isOnly(fs, 'transfer', 'read')) return 'bank';
+  if (isOnly(fs, 'read') && events.some(({ type, value }) => type === 'ok' && isBalances(value)))
+    return 'bank';
+  if (fs.has('drain')) return isOnly(fs, 'enqueue', 'dequeue', 'drain') ? 'total-queue' : undefined;
+  if (fs.has('broadcast')) return isOnly(fs, 'broadcast', 'read') ? 'set-full' : undefined;
+  const final = events.find((event) => event.final === true && event.type === 'ok');
+  if (final === undefined || !isOnly(fs, 'add', 'read')) return undefined;
+  return typeof final.value === 'number' ? 'pn-counter' : 'set-full';
+}
+
+/** Accounts with what is on them. */
+function isBalances(value: Value): boolean {
+  return (
+    Array.isArray(value) &&
+    value.length > 1 &&
+    (value as readonly Value[]).every(
+      (pair) => Array.isArray(pair) && pair.length === 2 && typeof pair[1] === 'number',
+    )
+  );
+}
+
+function isOnly(fs: ReadonlySet<string>, ...names: readonly string[]): boolean {
+  return [...fs].every((f) => names.includes(f));
+}
+
+function once(elements: readonly Value[]): readonly Value[] {
+  const seen = new Map(elements.map((element) => [JSON.stringify(element), element]));
+  return seen.size === elements.length ? elements : [...seen.values()];
+}

@@ -1,0 +1,14 @@
+/** Turns the command line of a finding into arguments for the programs that are installed here. */
+import { etcdSetting } from '../../../targets/etcd/flags.ts';
+import { chosenBuild } from '../../harness/target/find-program.ts';
+import { loadTarget } from '../../harness/plan/user-modules.ts';
+
+/** The line may contain words that `shellWord` has quoted. Throws a `UserError` if it needs etcd and none is found. */
+export async function findingArguments(line: string): Promise<readonly string[]> {
+  const words = (line.match(/(?:'[^']*'|\\'|\S)+/g) ?? []).map((word) =>
+    word.replaceAll(/'([^']*)'|\\(')/g, '$1$2'),
+  );
+  if (!line.startsWith('--target etcd ')) return words;
+  const build = await chosenBuild((await loadTarget('etcd')).value, undefined);
+  return words.map((word) => etcdSetting(word, build?.version));
+}

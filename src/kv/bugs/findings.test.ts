@@ -1,0 +1,50 @@
+/** What `hermes findings` shows of installed systems is judged here from recorded runs: the same verdict everywhere. */
+import { readFileSync } from 'node:fs';
+import { gunzipSync } from 'node:zlib';
+import { expect, test } from 'vitest';
+import { random } from '../../base/random.ts';
+import { checkHistory } from '../../checkers/check.ts';
+import { parseHistory } from '../../history/read.ts';
+import { loadNemesis } from '../../harness/plan/user-modules.ts';
+import { findingArguments } from './finding-arguments.ts';
+import { findingNamed, FINDINGS } from './findings.ts';
+import { PROTOCOL_FINDINGS } from './protocol-findings.ts';
+import logGap from './zookeeper-log-gap.ts';
+
+const ANOMALIES: Readonly<Record<string, string>> = {
+  'postgres-write-skew': 'G2-item',
+  'postgres-long-fork': 'long-fork',
+  'mariadb-lost-update': 'G-single-item',
+  'galera-read-skew': 'G-single-item',
+};
+
+const OF_SYSTEMS = FINDINGS.filter((finding) => !PROTOCOL_FINDINGS.includes(finding));
+
+test.each(OF_SYSTEMS)('$name', ({ name, anomaly }) => {
+  expect(anomaliesOf(`findings/${name}`)).toContain(
+    anomaly ?? ANOMALIES[name] ?? 'nonlinearizable',
+  );
+});
+
+test('the histories in histories/found', () => {
+  expect(anomaliesOf('found/postgres-serializable')).toEqual(['G2-item']);
+  expect(anomaliesOf('found/zookeeper-lost-writes')).toEqual(['nonlinearizable']);
+});
+
+test('zookeeper-lost-writes names its nemesis, which fits two rounds into the time limit', async () => {
+  const args = await findingArguments(findingNamed('zookeeper-lost-writes').run);
+  const flag = (name: string): string => args[args.indexOf(name) + 1] as string;
+  expect((await loadNemesis(flag('--nemesis'))).value.name).toBe(logGap.name);
+  const options = { durationNs: Number(flag('--time-limit')) * 1e9, intervalNs: undefined };
+  const round = [['n3'], ['n1', 'n2'], 'leader'];
+  const faults = logGap.schedule(random(1), ['n1', 'n2', 'n3'], options);
+  expect(faults.map(({ nodes }) => nodes)).toEqual([...round, ...round]);
+});
+
+function anomaliesOf(name: string): readonly string[] {
+  const file = new URL(`../../../histories/${name}.jsonl.gz`, import.meta.url);
+  const { history } = parseHistory(gunzipSync(readFileSync(file)).toString('utf8'), name);
+  const verdict = checkHistory(history, { verify: true });
+  expect(verdict.valid).toBe(false);
+  return 'anomalies' in verdict ? verdict.anomalies.map(({ type }) => type) : [];
+}

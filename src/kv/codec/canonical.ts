@@ -1,0 +1,37 @@
+/** Plain data with maps, bytes, bigints and `Infinity` in it as canonical bytes: equal data give equal bytes. */
+
+import { base64Bytes, base64Text, utf8Bytes, utf8Text } from '../../base/encodings.ts';
+
+/** Maps are written sorted by key. The fields of plain objects must always be created in the same order. */
+export function toCanonical(data: unknown): Uint8Array {
+  return utf8Bytes(canonicalText(data));
+}
+
+/** The same as text. */
+export function canonicalText(data: unknown): string {
+  return JSON.stringify(data, tag);
+}
+
+/** Restores the data given to `toCanonical`. */
+export function fromCanonical(bytes: Uint8Array): unknown {
+  return JSON.parse(utf8Text(bytes), untag);
+}
+
+/** `this[name]` is the original value: for Node's buffers `JSON.stringify` calls `toJSON` before this function. */
+function tag(this: Record<string, unknown>, name: string, value: unknown): unknown {
+  const raw = this[name];
+  if (raw instanceof Uint8Array) return { $bytes: base64Text(raw) };
+  if (typeof raw === 'bigint') return { $int: String(raw) };
+  if (raw === Infinity) return { $infinity: true };
+  if (!(raw instanceof Map)) return value;
+  return { $map: [...raw].toSorted(([a], [b]) => (a < b ? -1 : 1)) };
+}
+
+function untag(_name: string, value: unknown): unknown {
+  if (value === null || typeof value !== 'object') return value;
+  if ('$bytes' in value) return base64Bytes(value.$bytes as string);
+  if ('$int' in value) return BigInt(value.$int as string);
+  if ('$infinity' in value) return Infinity;
+  if ('$map' in value) return new Map(value.$map as [unknown, unknown][]);
+  return value;
+}

@@ -1,0 +1,96 @@
+/** Commands and results of replicas in binary form, on top of `bytes.ts`: for saved states and traces. */
+import type { Reader, Writer } from '../../base/bytes.ts';
+import type { Command, ErrorCode, Result } from '../../base/operation.ts';
+
+/** The order is stored: add at the end. */
+const COMMANDS = [
+  'get',
+  'set',
+  'cas',
+  'setxx',
+  'getset',
+  'add',
+  'append',
+  'delete',
+  'edit',
+] as const;
+
+export function writeCommand(w: Writer, command: Command): void {
+  w.u8(COMMANDS.indexOf(command.f));
+  w.latin1(command.key);
+  if ('expected' in command) w.maybeBytes(command.expected);
+  if ('value' in command) w.bytes(command.value);
+  if ('delta' in command) w.latin1(String(command.delta));
+}
+
+export function readCommand(r: Reader): Command {
+  const f = COMMANDS[r.u8()];
+  const key = r.latin1();
+  if (f === undefined) return failed(r, { f: 'get', key });
+  switch (f) {
+    case 'get':
+    case 'delete':
+      return { f, key };
+    case 'cas':
+      return { f, key, expected: r.maybeKept(), value: r.kept() };
+    case 'add':
+      return { f, key, delta: readInteger(r) };
+    case 'set':
+    case 'setxx':
+    case 'getset':
+    case 'append':
+    case 'edit':
+      return { f, key, value: r.kept() };
+  }
+}
+
+const RESULTS = ['done', 'value', 'integer', 'mismatch', 'error'] as const;
+
+export function writeResult(w: Writer, result: Result): void {
+  w.u8(RESULTS.indexOf(result.type));
+  switch (result.type) {
+    case 'done':
+      break;
+    case 'value':
+      w.maybeBytes(result.value);
+      break;
+    case 'integer':
+      w.latin1(String(result.value));
+      break;
+    case 'mismatch':
+      w.maybeBytes(result.observed);
+      break;
+    case 'error':
+      w.latin1(result.code);
+      w.utf8(result.message);
+      break;
+  }
+}
+
+export function readResult(r: Reader): Result {
+  const type = RESULTS[r.u8()];
+  if (type === undefined) return failed(r, { type: 'done' });
+  switch (type) {
+    case 'done':
+      return { type };
+    case 'value':
+      return { type, value: r.maybeKept() };
+    case 'integer':
+      return { type, value: readInteger(r) };
+    case 'mismatch':
+      return { type, observed: r.maybeKept() };
+    case 'error':
+      return { type, code: r.latin1() as ErrorCode, message: r.utf8() };
+  }
+}
+
+/** For invalid bytes: readers do not throw but set `failed`, and the caller discards the result. */
+function failed<T>(r: Reader, instead: T): T {
+  r.failed = true;
+  return instead;
+}
+
+function readInteger(r: Reader): bigint {
+  const text = r.latin1();
+  return /^-?\d{1,20}$/.test(text) ? BigInt(text) : failed(r, 0n);
+}

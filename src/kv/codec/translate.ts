@@ -1,0 +1,152 @@
+/**
+ * Translates between the two vocabularies: an `Op` into a replica's `Command`, and its `Result` into an `Outcome`.
+ *
+ * Wire format of a value: the shortest decimal of an integer, or the bytes of a string. With `valueBytes`, `.` and
+ * filler are added up to that length, and are removed when the value is read. A reply that is the shortest decimal of
+ * an integer up to 2^53 is that integer.
+ */
+import { base64Bytes, base64Text, exactText, utf8Bytes } from '../../base/encodings.ts';
+import { allocate } from '../../base/memory.ts';
+import type {
+  Bytes,
+  Key,
+  Op,
+  Outcome,
+  Result,
+  StringCommand,
+  Value,
+} from '../../base/operation.ts';
+import { outcomeOfError } from '../../base/outcomes.ts';
+
+export interface Wire {
+  /** Put before the number of each key. Each run has its own, so that it never sees values of earlier runs. */
+  readonly keyPrefix: string;
+  /** Width of the elements of append keys, in bytes; 0: no append keys. */
+  readonly elementBytes: number;
+  /** True: elements are numbers, with leading zeros up to that width. */
+  readonly numbered?: boolean | undefined;
+  /** Length up to which written values are filled; 0: none. */
+  readonly valueBytes: number;
+}
+
+/** Redis key of a workload's key: `k<run>:<key>`. */
+export function keyOf(key: number | string, wire: Wire): Key {
+  return `${wire.keyPrefix}${key}`;
+}
+
+/** The command that carries out an operation. Throws a `TypeError` on an operation no replica knows. */
+export function commandOf(op: Op, wire: Wire): StringCommand {
+  const key = keyOf(op.key, wire);
+  const bytes = (value: Value): Bytes => encodeValue(value, wire.valueBytes);
+  switch (op.f) {
+    case 'read':
+      return { f: 'get', key };
+    case 'write':
+      return op.value === null ? { f: 'delete', key } : { f: 'set', key, value: bytes(op.value) };
+    case 'cas': {
+      const [expected, value] = pair(op.value);
+      return {
+        f: 'cas',
+        key,
+        expected: expected === null ? null : bytes(expected),
+        value: bytes(value),
+      };
+    }
+    case 'add':
+      return { f: 'add', key, delta: BigInt(op.value as number) };
+    case 'getset':
+      return { f: 'getset', key, value: bytes(op.value) };
+    case 'append':
+      return { f: 'append', key, value: encodeElement(op.value, wire) };
+    case 'delete':
+      return { f: 'delete', key };
+    default:
+      throw new TypeError(`no command carries out the operation "${op.f}"`);
+  }
+}
+
+/** The outcome of an operation, from the replica's answer. */
+export function outcomeOf(op: Op, result: Result, wire: Wire): Outcome {
+  switch (result.type) {
+    case 'error':
+      return outcomeOfError(op, result.code, result.message);
+    case 'mismatch':
+      return { type: 'fail', error: 'mismatch', observed: decodeValue(result.observed, wire, op) };
+    case 'done':
+      return { type: 'ok', value: op.value };
+    case 'value': {
+      const value = decodeValue(result.value, wire, op);
+      if (op.f === 'read') return { type: 'ok', value };
+      return op.f === 'getset'
+        ? { type: 'ok', value: op.value, result: value }
+        : { type: 'ok', value: op.value };
+    }
+    case 'integer': {
+      const n = Number(result.value);
+      if (op.f === 'append') return { type: 'ok', value: op.value, result: n / wire.elementBytes };
+      return { type: 'ok', value: op.value, result: n };
+    }
+  }
+}
+
+/** Wire form of a value. */
+export function encodeValue(value: Value, valueBytes: number): Bytes {
+  const text = typeof value === 'number' || typeof value === 'string' ? String(value) : undefined;
+  if (text === undefined) {
+    if (value !== null && typeof value === 'object' && 'b64' in value)
+      return base64Bytes(value.b64);
+    throw new TypeError(`not a value that a replica can hold: ${JSON.stringify(value)}`);
+  }
+  const bytes = utf8Bytes(text);
+  if (bytes.length >= valueBytes) return bytes;
+  const filled = allocate(valueBytes).fill(FILLER);
+  filled.set(bytes);
+  filled[bytes.length] = DOT;
+  return filled;
+}
+
+function encodeElement(value: Value, { numbered, elementBytes }: Wire): Bytes {
+  const short = numbered === true && typeof value === 'number';
+  return encodeValue(short ? String(value).padStart(elementBytes, '0') : value, 0);
+}
+
+/** Reads a value from its wire format; for a read of an append key it is the list of elements. */
+export function decodeValue(bytes: Bytes | null, wire: Wire, op?: Op): Value {
+  const lists = wire.elementBytes > 0 && (op === undefined || op.f === 'read' || op.f === 'append');
+  if (bytes === null) return lists ? [] : null;
+  if (lists) return elements(bytes, wire);
+  const cut = wire.valueBytes > 0 && bytes.length === wire.valueBytes ? bytes.indexOf(DOT) : -1;
+  return scalar(cut < 0 ? bytes : bytes.subarray(0, cut));
+}
+
+const DOT = 0x2e;
+const FILLER = 0x78;
+
+function elements(bytes: Bytes, { elementBytes: width, numbered }: Wire): Value {
+  if (bytes.length % width !== 0) return scalar(bytes);
+  const list: Value[] = [];
+  for (let at = 0; at < bytes.length; at += width)
+    list.push(scalar(bytes.subarray(at, at + width)));
+  if (numbered !== true) return list;
+  return list.map((element) =>
+    typeof element === 'string' && /^\d+$/.test(element) ? Number(element) : element,
+  );
+}
+
+function scalar(bytes: Bytes): Value {
+  const text = exactText(bytes);
+  if (text === undefined) return { b64: base64Text(bytes) };
+  if (/^-?\d{1,16}$/.test(text) && isShortestDecimal(text)) return Number(text);
+  return text;
+}
+
+function isShortestDecimal(text: string): boolean {
+  const n = Number(text);
+  return Math.abs(n) <= 2 ** 53 && String(n) === text;
+}
+
+function pair(value: Value): readonly [Value, Value] {
+  if (Array.isArray(value) && value.length === 2)
+    return value as unknown as readonly [Value, Value];
+  throw new TypeError(`a cas wants [old, new], not ${JSON.stringify(value)}`);
+}

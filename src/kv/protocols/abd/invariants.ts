@@ -1,0 +1,52 @@
+/** What must hold of ABD at every moment, and what has to be remembered for it. */
+import type { Key } from '../../../base/operation.ts';
+import { newestBy } from '../ghosts.ts';
+import type { Invariant, GlobalState } from '../machine.ts';
+import { sameBytes } from '../../../base/memory.ts';
+import { showValue } from '../script/operation-words.ts';
+import type { AbdMessage } from './messages.ts';
+import type { AbdState } from './state.ts';
+import { versionOf } from './state.ts';
+import { type Ts, compareTs, printTs } from './timestamp.ts';
+
+/** By key: the newest timestamp that a client was told of. */
+export type AbdGhost = Map<Key, Ts>;
+
+type AbdWorld = GlobalState<AbdState, AbdMessage, AbdGhost>;
+
+export const ABD_GHOST = newestBy('done', compareTs);
+
+export const ABD_INVARIANTS: Readonly<Record<string, Invariant<AbdState, AbdMessage, AbdGhost>>> = {
+  'one-value': oneValue,
+  'majority-holds': majorityHolds,
+};
+
+/** One timestamp never stands for two values. */
+function oneValue(world: AbdWorld): string | undefined {
+  for (const key of keysOf(world)) {
+    const versions = world.nodes.map((s) => versionOf(s, key));
+    for (const [i, a] of versions.entries())
+      for (const b of versions.slice(i + 1))
+        if (compareTs(a.ts, b.ts) === 0 && !sameBytes(a.value, b.value))
+          return `${key} ${printTs(a.ts)} is ${showValue(a.value)} here and ${showValue(b.value)} there`;
+  }
+  return undefined;
+}
+
+/** What a client was told of, read or written, a majority holds, or what is newer. */
+function majorityHolds(world: AbdWorld): string | undefined {
+  for (const key of keysOf(world)) {
+    const told = world.ghost.get(key);
+    if (told === undefined) continue;
+    const older = world.nodes.filter((s) => compareTs(versionOf(s, key).ts, told) < 0);
+    const { members } = (world.nodes[0] as AbdState).config;
+    const most = members.length - Math.floor(members.length / 2) - 1;
+    if (older.length > most)
+      return `a client was told of ${key} ${printTs(told)}, and ${older.length} of ${members.length} nodes hold something older`;
+  }
+  return undefined;
+}
+
+function keysOf({ lately, nodes }: AbdWorld): Iterable<Key> {
+  return lately?.keys ?? new Set(nodes.flatMap((s) => [...s.store.keys()]));
+}

@@ -1,0 +1,77 @@
+/**
+ * ABD (Attiya, Bar-Noy and Dolev 1995; with several writers as Lynch and Shvartsman have it): whoever is asked
+ * asks a majority, and tells a majority. There is no leader, no lease and no clock, and a node that dies stops
+ * nobody. The rules (AB-1 …) are those of docs/protocols.md.
+ */
+import type { NodeRef } from '../../../base/operation.ts';
+import { type Machine, NO_EFFECTS } from '../machine.ts';
+import { type AbdGhost, ABD_GHOST, ABD_INVARIANTS } from './invariants.ts';
+import type { AbdMessage, AbdRecord } from './messages.ts';
+import { answered, request, tick, written } from './rounds.ts';
+import { loadPlain, savePlain } from '../saved-state.ts';
+import { type AbdState, versionOf } from './state.ts';
+import { hold, placeOf } from './store.ts';
+
+export const abdMachine: Machine<AbdState, AbdMessage, AbdRecord, never, AbdGhost> = {
+  init(config, { incarnation, records }, nowUs, out) {
+    const held = records.filter((record) => record.kind === 'held');
+    if (incarnation === 1) out.append({ kind: 'born' });
+    return {
+      config,
+      incarnation,
+      // AB-11
+      lost: incarnation !== 1 && records.length === 0,
+      store: new Map(held.map(({ key, ts, value }) => [key, { ts, value, lsn: 0 }])),
+      rounds: new Map(),
+      made: 0,
+      durable: 0,
+      appended: records.length,
+      resends: 0,
+      writeBacks: 0,
+      nowUs,
+      out,
+    };
+  },
+
+  step(s, input, nowUs, out) {
+    s.nowUs = nowUs;
+    s.out = out;
+    if (input.kind === 'request') request(s, input);
+    else if (input.kind === 'gone') s.rounds.delete(input.id);
+    else if (input.kind === 'timer') tick(s);
+    else if (input.kind === 'durable') written(s, input.lsn);
+    else if (input.kind === 'message' && !s.lost) receive(s, input.from, input.message);
+    // The explorer keeps states by the thousand: without what was sent.
+    s.out = NO_EFFECTS;
+  },
+
+  save: savePlain,
+  load: loadPlain,
+
+  status: ({ config, incarnation, lost, store, rounds, resends, writeBacks }) => ({
+    id: config.self,
+    incarnation,
+    state: lost ? 'lost' : 'serving',
+    role: 'replica',
+    members: config.members.map((id) => ({ id, inc: id === config.self ? incarnation : 0 })),
+    keys: { V: store.size, all: store.size },
+    facts: { 'under way': rounds.size, 'written back': writeBacks },
+    counters: { resends, writeBacks },
+  }),
+
+  ghost: ABD_GHOST,
+  invariants: ABD_INVARIANTS,
+};
+
+function receive(s: AbdState, from: NodeRef, m: AbdMessage): void {
+  const { life, id } = m;
+  if (m.kind === 'GET') {
+    const version = versionOf(s, m.key);
+    const { ts, value } = version;
+    const has = { kind: 'HAS', life, id, ts, value: m.brief ? null : value } as const;
+    s.out.send(from.id, has, placeOf(s, version));
+  } else if (m.kind === 'SET') {
+    const version = hold(s, m.key, m);
+    s.out.send(from.id, { kind: 'OK', life, id }, placeOf(s, version));
+  } else answered(s, from.id, m);
+}

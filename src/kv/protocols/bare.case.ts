@@ -1,0 +1,17 @@
+/** What a protocol made for one test need not say for itself. */
+import { LINEARIZABLE } from '../../base/mode.ts';
+import type { Protocol } from './protocol.ts';
+
+export const BARE = {
+  revision: 1,
+  about: 'for a test',
+  timing: {},
+  options: {},
+  operations: ['read', 'write', 'cas', 'add', 'getset', 'append', 'delete'],
+  modes: [LINEARIZABLE],
+  survives: { data: 'memory', clocks: 'free' },
+  converges: false,
+  hasLeader: false,
+  bugs: [],
+  script: { lines: () => new Map<string, string>(), quietTimers: [], quietMessages: [] },
+} satisfies Partial<Protocol>;

@@ -1,0 +1,57 @@
+/** CQ-13: who joins copies all keys from the tail, while new versions reach it down the chain. */
+import type { NodeRef } from '../../../base/operation.ts';
+import { goOn, partAfter } from '../copying.ts';
+import type { Chain } from './chain.ts';
+import type { Copy, CopyRequest } from './messages.ts';
+import { type Core, newestOf } from './state.ts';
+import { compareVersions, printVersion } from './version.ts';
+
+export const COPY_TIMER = 'copy';
+
+/** The most keys of a part. */
+const PART_KEYS = 512;
+
+/** After each view. Only the last of the chain copies; a full member has no business with it. */
+export function arrangeCopy(s: Core, chain: Chain): void {
+  if (chain.full || chain.order.at(-1) !== s.self.id) {
+    s.copying = undefined;
+    s.out.cancelTimer(COPY_TIMER);
+    return;
+  }
+  s.copying ??= { cursor: null, done: false, keys: 0, of: 0 };
+  ask(s);
+}
+
+/** Also when no answer came. */
+export function ask(s: Core): void {
+  const { chain, copying } = s;
+  if (chain === undefined || copying === undefined || copying.done) return;
+  const { epoch } = chain.view;
+  s.out.send(chain.tail, { kind: 'COPY_REQ', epoch, cursor: copying.cursor }, 0);
+  s.out.setTimer(COPY_TIMER, s.config.timing.retransmitUs);
+}
+
+export function onCopyRequest(s: Core, from: NodeRef, { epoch, cursor }: CopyRequest): void {
+  if (s.chain?.tail !== s.self.id) return;
+  // The newest versions, clean or not: the tail before this one may have made them clean.
+  const part = partAfter(s, s.store, { epoch, cursor, most: PART_KEYS }, (key) => {
+    const { version, value } = newestOf(s, key);
+    return { key, version, value };
+  });
+  s.out.send(from.id, { kind: 'COPY', epoch, ...part }, 0);
+}
+
+export function onCopy(s: Core, _from: NodeRef, m: Copy): void {
+  const { copying } = s;
+  if (copying === undefined || copying.done || m.cursor !== copying.cursor) return;
+  for (const { key, version, value } of m.items) {
+    if (compareVersions(version, newestOf(s, key).version) <= 0) continue;
+    s.store.set(key, { version, value });
+    if (s.out.quiet !== true)
+      s.out.event({ type: 'take', key, ts: printVersion(version), detail: { version, value } });
+  }
+  goOn(copying, m);
+  if (!m.done) return ask(s);
+  s.out.cancelTimer(COPY_TIMER);
+  s.hints.caughtUp();
+}

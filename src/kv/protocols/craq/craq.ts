@@ -1,0 +1,75 @@
+/** CRAQ: writes go down a chain, any node answers reads. The shared membership repairs the chain. */
+import { LINEARIZABLE } from '../../../base/mode.ts';
+import type { AcceptorRecord } from '../membership/codec.ts';
+import type { MembershipMessage } from '../membership/messages.ts';
+import { reliableMembership } from '../membership/reliable-membership.ts';
+import type { MembershipCommand, MembershipState } from '../membership/state.ts';
+import { tell } from '../membership/tell.ts';
+import { withMembership } from '../membership/with-membership.ts';
+import type { Protocol } from '../protocol.ts';
+import { replicaOf } from '../replica.ts';
+import { scriptedMembership, type ScriptedCommand } from '../scripted-membership.ts';
+import { CRAQ_BUGS } from './bugs.ts';
+import { type CraqGhost, CRAQ_MEANINGS } from './invariants.ts';
+import { type CraqMessage, craqMessages, showCraqMessage } from './messages.ts';
+import { craqModel } from './model.ts';
+import { CRAQ_DATA } from './replica.ts';
+import { CHAIN_SCRIPT, CRAQ_SCRIPT } from './script-words.ts';
+import { cleanOf, type CraqState } from './state.ts';
+import { CRAQ_TIMING } from './timing.ts';
+import { printVersion } from './version.ts';
+
+const COMMON = {
+  timing: CRAQ_TIMING,
+  options: {},
+  operations: ['read', 'write', 'cas', 'add', 'getset', 'append', 'delete'],
+  modes: [
+    LINEARIZABLE,
+    {
+      name: 'local',
+      promises: ['monotonic-writes', 'writes-follow-reads'],
+      about: 'reads ask nobody: what a node knows to be finished, which may be stale',
+    },
+  ],
+  survives: { data: 'memory', clocks: 'leases' },
+  converges: true,
+  hasLeader: true,
+  bugs: CRAQ_BUGS,
+  tell,
+  means: (invariant: string) => CRAQ_MEANINGS[invariant],
+  peek({ core }: CraqState, key: string) {
+    const { version, value } = cleanOf(core, key);
+    return { value, ts: printVersion(version), state: core.dirty.has(key) ? 'dirty' : 'V' };
+  },
+} satisfies Partial<Protocol>;
+
+/** The chain alone, whose views come from outside: for scripts and the explorer. */
+const chain: Protocol<CraqState<undefined>, CraqMessage, never, ScriptedCommand, CraqGhost> = {
+  ...COMMON,
+  name: 'craq-chain',
+  revision: 1,
+  about: 'the data path of craq alone',
+  machine: replicaOf(CRAQ_DATA, scriptedMembership),
+  messages: craqMessages,
+  records: { encode() {}, decode: () => undefined },
+  show: showCraqMessage,
+  script: CHAIN_SCRIPT,
+};
+
+export const craq: Protocol<
+  CraqState<MembershipState>,
+  CraqMessage | MembershipMessage,
+  AcceptorRecord,
+  MembershipCommand,
+  CraqGhost
+> = {
+  ...COMMON,
+  ...withMembership(craqMessages, showCraqMessage),
+  name: 'craq',
+  revision: 1,
+  about: 'writes go down a chain, any node answers reads; data live in memory (USENIX ATC 2009)',
+  machine: replicaOf(CRAQ_DATA, reliableMembership),
+  script: CRAQ_SCRIPT,
+  models: { of: (bounds) => craqModel(chain, bounds) },
+  dataPath: chain,
+};

@@ -1,0 +1,87 @@
+/** The data path of CRAQ, as a replica takes it. */
+import { fromCanonical, toCanonical } from '../../codec/canonical.ts';
+import { nodeName } from '../../../base/node-name.ts';
+import type { NodeRef } from '../../../base/operation.ts';
+import { drop } from '../in-view.ts';
+import type { DataRules } from '../replica.ts';
+import { type Chain, chainOf, placeOf } from './chain.ts';
+import { COPY_TIMER, ask, onCopy, onCopyRequest } from './copy.ts';
+import { install, stop } from './install.ts';
+import { CRAQ_GHOST, CRAQ_INVARIANTS, type CraqGhost } from './invariants.ts';
+import { type CraqMessage, craqMessages } from './messages.ts';
+import { onAsk, onIs } from './reads.ts';
+import { arm, onGone, onRequest, onTick } from './requests.ts';
+import { type Core, newCore, operational } from './state.ts';
+import { onClean, onForward, onPut, onTold } from './updates.ts';
+import { serveWaiting } from './waiting.ts';
+
+const KINDS: ReadonlySet<string> = new Set(craqMessages.kinds);
+
+export const CRAQ_DATA: DataRules<Core, CraqMessage, CraqGhost> = {
+  create: newCore,
+  isOwn: (message): message is CraqMessage => KINDS.has(message.kind),
+  request: onRequest,
+  message: onMessage,
+  timer: (core, timer) => (timer === COPY_TIMER ? ask(core) : onTick(core)),
+  gone: onGone,
+  settle(core, input) {
+    serveWaiting(core);
+    arm(core, input?.kind === 'request' ? input.deadlineUs : Infinity);
+  },
+  placeOf: ({ chain }) => chain,
+  install,
+  stop,
+  serves: operational,
+  status({ self, chain, copying, store, dirty, counters }) {
+    const place = chain === undefined ? 'none' : placeOf(chain, self.id);
+    return {
+      role: place,
+      // Whose loss stops writes.
+      ...(chain && { leader: chain.head }),
+      ...(copying && { transfer: { keys: copying.keys, of: copying.of } }),
+      keys: { V: store.size, dirty: dirty.size, all: store.size },
+      facts: { place, ...(chain && { chain: chain.order.map(nodeName).join(' ') }) },
+      counters: { ...counters },
+    };
+  },
+  save(core, w) {
+    const { config: _, out: __, hints: ___, listing: ____, counters: _____, chain, ...rest } = core;
+    w.bytes(toCanonical({ view: chain?.view ?? null, ...rest }));
+  },
+  load(r, config) {
+    const { view, ...rest } = fromCanonical(r.bytes()) as { view: Chain['view'] | null } & Core;
+    const core = { ...newCore(config as Core['config'], rest.self.inc), ...rest };
+    if (view !== null) core.chain = chainOf(view, core.self);
+    return core;
+  },
+  ghost: CRAQ_GHOST,
+  invariants: CRAQ_INVARIANTS,
+};
+
+type Handlers = {
+  readonly [K in CraqMessage['kind']]: (
+    s: Core,
+    from: NodeRef,
+    m: Extract<CraqMessage, { kind: K }>,
+  ) => void;
+};
+
+/** One handler for each kind: a message without one does not compile. */
+const HANDLERS: Handlers = {
+  FORWARD: onForward,
+  TOLD: onTold,
+  PUT: onPut,
+  CLEAN: onClean,
+  ASK: onAsk,
+  IS: onIs,
+  COPY_REQ: onCopyRequest,
+  COPY: onCopy,
+};
+
+/** Whatever is said holds in the view of its epoch, among its members. */
+function onMessage(s: Core, from: NodeRef, m: CraqMessage): void {
+  const { chain } = s;
+  if (chain?.view.epoch === m.epoch && chain.members[from.id]?.inc === from.inc)
+    return (HANDLERS[m.kind] as (s: Core, from: NodeRef, m: CraqMessage) => void)(s, from, m);
+  drop(s, chain, from, m);
+}

@@ -1,0 +1,184 @@
+/** Updates: the head puts them in order, everybody takes them from the one before, and the last makes them clean. */
+import type { Key, NodeRef, Result } from '../../../base/operation.ts';
+import { type Writing, evaluate } from '../evaluate.ts';
+import type { Clean, Forward, Put, Told } from './messages.ts';
+import {
+  NOTHING,
+  type Core,
+  type OwnUpdate,
+  type Taken,
+  answer,
+  awaitClean,
+  cleanOf,
+  newestOf,
+  operational,
+} from './state.ts';
+import { type Version, compareVersions, printVersion, type By, type Update } from './version.ts';
+
+/** Longest value that `append` may make. */
+const MAX_VALUE_BYTES = 8 * 1024 * 1024;
+
+/** An update of an own client goes to the head, which may be this node. */
+export function bring(s: Core, nth: number, own: OwnUpdate): void {
+  const { chain } = s;
+  if (chain === undefined) return;
+  own.sentUs = s.nowUs;
+  const floor = s.updates.keys().next().value ?? nth;
+  const command = own.command;
+  if (chain.head === s.self.id) order(s, { ...s.self, nth, floor }, command);
+  else s.out.send(chain.head, { kind: 'FORWARD', epoch: chain.view.epoch, nth, floor, command }, 0);
+}
+
+export function onForward(s: Core, { id, inc }: NodeRef, m: Forward): void {
+  if (s.chain?.head === s.self.id) order(s, { id, inc, nth: m.nth, floor: m.floor }, m.command);
+}
+
+/** CQ-2: the head works on the newest version, clean or not. */
+function order(s: Core, by: By, command: Writing): void {
+  const { chain } = s;
+  if (chain === undefined || !operational(s) || !isNew(s, by)) return;
+  const { key } = command;
+  const latest = newestOf(s, key);
+  const { next, result } = evaluate(command, latest.value, MAX_VALUE_BYTES);
+  if (next === undefined) {
+    // CQ-3: what it was compared with has to be there for good.
+    const upTo = s.config.bugs.has('compare-at-once') ? cleanOf(s, key).version : latest.version;
+    awaitClean(s, key, { upTo, task: { kind: 'tell', by, result } });
+    return;
+  }
+  s.counters.updates++;
+  const version = { n: latest.version.n + 1, epoch: chain.view.epoch };
+  take(s, key, { version, value: next, by, result });
+}
+
+/** CQ-14: each update is carried out once, however often and by how many heads it is asked for. */
+function isNew(s: Core, by: By): boolean {
+  if (s.config.bugs.has('forward-again')) return true;
+  const taken = takenOf(s, by);
+  const before = taken.results.get(by.nth);
+  if (before === undefined && by.nth >= taken.floor) {
+    taken.results.set(by.nth, null);
+    return true;
+  }
+  if (before !== undefined && before !== null) tell(s, by, before);
+  return false;
+}
+
+/** What was seen of a node's updates, without those that it waits for no more. */
+function takenOf(s: Core, { id, inc, floor }: By): Taken {
+  let taken = s.taken.get(id);
+  if (taken === undefined || taken.inc < inc) {
+    taken = { inc, floor: 0, results: new Map() };
+    s.taken.set(id, taken);
+  }
+  // Of a life that is over, which asks for nothing any more.
+  if (taken.inc > inc) return { inc, floor: Infinity, results: new Map() };
+  if (floor > taken.floor) {
+    taken.floor = floor;
+    for (const nth of taken.results.keys()) if (nth < floor) taken.results.delete(nth);
+  }
+  return taken;
+}
+
+/** Tells whose update it is what came of it, without a version. */
+export function tell(s: Core, by: By, result: Result): void {
+  const { chain } = s;
+  if (chain === undefined) return;
+  takenOf(s, by).results.set(by.nth, result);
+  if (isOwn(s, by)) settle(s, by.nth, result);
+  else if (chain.members[by.id]?.inc === by.inc)
+    s.out.send(by.id, { kind: 'TOLD', epoch: chain.view.epoch, nth: by.nth, result }, 0);
+}
+
+export function onTold(s: Core, _from: NodeRef, { nth, result }: Told): void {
+  settle(s, nth, result);
+}
+
+function isOwn({ self }: Core, { id, inc }: By): boolean {
+  return id === self.id && inc === self.inc;
+}
+
+/** The client of an own update is told. */
+function settle(s: Core, nth: number, result: Result): void {
+  const own = s.updates.get(nth);
+  if (own === undefined) return;
+  s.updates.delete(nth);
+  answer(s, own.id, result);
+}
+
+/** CQ-4, CQ-5: a version comes down the chain. */
+export function onPut(s: Core, from: NodeRef, m: Put): void {
+  const { chain } = s;
+  if (chain === undefined || chain.before !== from.id) return;
+  const { version } = cleanOf(s, m.key);
+  if (compareVersions(m.version, version) <= 0) {
+    s.out.send(from.id, cleanMessage(s, m.key, version), 0);
+    return;
+  }
+  const newest = newestOf(s, m.key).version;
+  if (compareVersions(m.version, newest) <= 0) return;
+  // One before it is missing here, and comes again. Who copies may take it: the copy holds the others.
+  if (chain.full && m.version.n > newest.n + 1) return;
+  takenOf(s, m.by).results.set(m.by.nth, null);
+  take(s, m.key, m);
+}
+
+function take(s: Core, key: Key, { version, value, by, result }: Update): void {
+  const { chain } = s;
+  if (chain === undefined) return;
+  const own = isOwn(s, by) ? s.updates.get(by.nth) : undefined;
+  if (own !== undefined) own.placed = true;
+  if (!s.store.has(key)) s.store.set(key, NOTHING);
+  const dirty = s.dirty.get(key) ?? { updates: [], sentUs: s.nowUs };
+  dirty.updates = [...dirty.updates, { version, value, by, result }];
+  s.dirty.set(key, dirty);
+  if (s.out.quiet !== true)
+    s.out.event({ type: 'take', key, ts: printVersion(version), detail: { version, value } });
+  passOn(s, key, dirty.updates.slice(-1));
+}
+
+/** To the next in the chain; CQ-6: with the last one, which may be a shadow, versions are clean at once. */
+function passOn(s: Core, key: Key, updates: readonly Update[]): void {
+  const { chain } = s;
+  if (chain === undefined) return;
+  const { epoch } = chain.view;
+  if (chain.after !== undefined)
+    for (const update of updates)
+      s.out.send(chain.after, { kind: 'PUT', epoch, key, ...update }, 0);
+  const alone = chain.tail === s.self.id && s.config.bugs.has('shadow-not-counted');
+  if (chain.after === undefined || alone) makeClean(s, key, newestOf(s, key).version);
+}
+
+/** All dirty versions of a key go to the next one again. */
+export function passAgain(s: Core, key: Key): void {
+  const dirty = s.dirty.get(key);
+  if (dirty === undefined || s.config.bugs.has('not-sent-again')) return;
+  dirty.sentUs = s.nowUs;
+  passOn(s, key, dirty.updates);
+}
+
+/** CQ-7 */
+export function onClean(s: Core, from: NodeRef, { key, version }: Clean): void {
+  if (s.chain?.after === from.id) makeClean(s, key, version);
+}
+
+function makeClean(s: Core, key: Key, upTo: Version): void {
+  const { chain, dirty } = s;
+  const updates = dirty.get(key)?.updates ?? [];
+  const clean = updates.filter(({ version }) => compareVersions(version, upTo) <= 0);
+  const last = clean.at(-1);
+  if (chain === undefined || last === undefined) return;
+  const rest = updates.slice(clean.length);
+  if (rest.length === 0) dirty.delete(key);
+  else dirty.set(key, { updates: rest, sentUs: s.nowUs });
+  s.store.set(key, { version: last.version, value: last.value });
+  if (s.out.quiet !== true)
+    s.out.event({ type: 'clean', key, ts: printVersion(last.version), detail: last.version });
+  if (chain.before !== undefined) s.out.send(chain.before, cleanMessage(s, key, last.version), 0);
+  for (const { by, result } of clean) if (isOwn(s, by)) settle(s, by.nth, result);
+  s.woken.push(key);
+}
+
+function cleanMessage({ chain }: Core, key: Key, version: Version): Clean {
+  return { kind: 'CLEAN', epoch: chain?.view.epoch ?? 0, key, version };
+}

@@ -1,0 +1,74 @@
+/**
+ * What an update makes of the present value: `f(value) → new value and answer`, or an answer alone, which makes it a
+ * read (R-3.1).
+ */
+import { latin1Bytes } from '../../base/encodings.ts';
+import { int64Of } from '../../base/int64.ts';
+import { joined, sameBytes } from '../../base/memory.ts';
+import type { Bytes, Result, Command } from '../../base/operation.ts';
+import { isCollection, MARKED_STRING, WRONG_KIND } from '../codec/value-kind.ts';
+import { applyEdits } from '../resp/collections/edits.ts';
+import { DONE, failure } from './results.ts';
+
+/** Commands that may write. All but `set` depend on the present value. */
+export type Writing = Exclude<Command, { f: 'get' }>;
+
+/** `next` is `undefined` when nothing is to be written. */
+export interface Evaluation {
+  readonly next: Bytes | null | undefined;
+  readonly result: Result;
+}
+
+const ON_STRINGS: ReadonlySet<Writing['f']> = new Set(['setxx', 'getset', 'add', 'append']);
+
+/** Evaluates a command on a value. `maxBytes` bounds what `append` and `edit` may make. */
+export function evaluate(command: Writing, value: Bytes | null, maxBytes: number): Evaluation {
+  if (isCollection(value) && ON_STRINGS.has(command.f))
+    return { next: undefined, result: failure('WRONGTYPE', WRONG_KIND) };
+  switch (command.f) {
+    case 'set':
+      return { next: command.value, result: DONE };
+    case 'cas':
+      return sameBytes(value, command.expected)
+        ? { next: command.value, result: { type: 'value', value } }
+        : { next: undefined, result: { type: 'mismatch', observed: value } };
+    case 'setxx':
+      return value === null
+        ? { next: undefined, result: { type: 'mismatch', observed: null } }
+        : { next: command.value, result: { type: 'value', value } };
+    case 'getset':
+      return { next: command.value, result: { type: 'value', value } };
+    case 'add':
+      return add(value, command.delta);
+    case 'append':
+      return append(value, command.value, maxBytes);
+    case 'delete':
+      return value === null
+        ? { next: undefined, result: { type: 'integer', value: 0n } }
+        : { next: null, result: { type: 'integer', value: 1n } };
+    case 'edit': {
+      const { next, replies } = applyEdits(command.value, value, maxBytes);
+      return { next, result: { type: 'value', value: replies } };
+    }
+  }
+}
+
+function add(value: Bytes | null, delta: bigint): Evaluation {
+  const present = value === null ? 0n : int64Of(value);
+  if (present === undefined) return error('value is not an integer or out of range');
+  const sum = present + delta;
+  if (BigInt.asIntN(64, sum) !== sum) return error('increment or decrement would overflow');
+  return { next: latin1Bytes(String(sum)), result: { type: 'integer', value: sum } };
+}
+
+function append(value: Bytes | null, tail: Bytes, maxBytes: number): Evaluation {
+  const length = (value?.length ?? 0) + tail.length;
+  if (length > maxBytes) return error(`string exceeds maximum allowed size (${maxBytes} bytes)`);
+  const next = value === null ? tail : joined([value, tail]);
+  if (isCollection(next)) return error(MARKED_STRING);
+  return { next, result: { type: 'integer', value: BigInt(length) } };
+}
+
+function error(message: string): Evaluation {
+  return { next: undefined, result: failure('ERR', message) };
+}

@@ -1,0 +1,126 @@
+/**
+ * Hermes messages as bytes: `key | epoch | v | c | g`, then what the kind adds. Kinds are frame
+ * kinds from 16 on. Whatever a peer sends is a message or `undefined`; nothing throws.
+ */
+import type { Reader, Writer } from '../../../base/bytes.ts';
+import { BOOL, type Form, LATIN1, UINT, list, nullable, struct } from '../../codec/forms.ts';
+import { VERSION } from '../message-codec.ts';
+import type { MessageCodec } from '../protocol.ts';
+import { REF } from '../view-codec.ts';
+import type { Chunk, ChunkItem, HermesMessage, Inv, KeyMessage } from './messages.ts';
+import type { Ts } from './timestamp.ts';
+
+const INV = 16;
+const ACK = 17;
+const VAL = 18;
+const CHUNK_REQ = 19;
+const CHUNK = 20;
+
+const CURSOR = nullable(LATIN1);
+
+const RMW = 1;
+const AGAIN = 2;
+const VALID = 2;
+
+export const hermesCodec: MessageCodec<HermesMessage> = {
+  kinds: ['INV', 'ACK', 'VAL', 'CHUNK_REQ', 'CHUNK'],
+
+  encode(m, w) {
+    switch (m.kind) {
+      case 'INV':
+        writeHead(w, m);
+        w.u8((m.rmw ? RMW : 0) | (m.re ? AGAIN : 0));
+        w.maybeBytes(m.value);
+        return INV;
+      case 'ACK':
+        writeHead(w, m);
+        w.bool(m.sup);
+        return ACK;
+      case 'VAL':
+        writeHead(w, m);
+        return VAL;
+      case 'CHUNK_REQ':
+        w.uint(m.epoch);
+        CURSOR.write(w, m.cursor);
+        return CHUNK_REQ;
+      case 'CHUNK':
+        PART.write(w, m);
+        return CHUNK;
+    }
+  },
+
+  decode(kind, r) {
+    const message = read(kind, r);
+    return r.done() ? message : undefined;
+  },
+};
+
+function writeHead(w: Writer, m: KeyMessage): void {
+  w.latin1(m.key);
+  w.uint(m.epoch);
+  TS.write(w, m.ts);
+}
+
+/** Written for every message: a codec by hand is faster than a `struct`. */
+export const TS: Form<Ts> = {
+  write(w, { v, c, g }) {
+    w.uint(v);
+    w.uint(c);
+    w.uint(g);
+  },
+  read: (r) => ({ v: VERSION.read(r), c: r.uint(), g: r.uint() }),
+};
+
+function read(kind: number, r: Reader): HermesMessage | undefined {
+  switch (kind) {
+    case INV:
+      return readInv(r);
+    case ACK:
+      return { kind: 'ACK', key: r.latin1(), epoch: r.uint(), ts: TS.read(r), sup: r.bool() };
+    case VAL:
+      return { kind: 'VAL', key: r.latin1(), epoch: r.uint(), ts: TS.read(r) };
+    case CHUNK_REQ:
+      return { kind: 'CHUNK_REQ', epoch: r.uint(), cursor: CURSOR.read(r) };
+    case CHUNK:
+      return { kind: 'CHUNK', ...PART.read(r) };
+    default:
+      return undefined;
+  }
+}
+
+function readInv(r: Reader): Inv {
+  const key = r.latin1();
+  const epoch = r.uint();
+  const ts = TS.read(r);
+  const flags = r.u8();
+  if (flags > (RMW | AGAIN)) r.failed = true;
+  const value = r.maybeKept();
+  const rmw = (flags & RMW) !== 0;
+  const re = (flags & AGAIN) !== 0;
+  return { kind: 'INV', key, epoch, ts, rmw, value, re };
+}
+
+const ITEM: Form<ChunkItem> = {
+  write(w, { key, ts, value, rmw, valid, lastWriter }) {
+    w.latin1(key);
+    TS.write(w, ts);
+    w.maybeBytes(value);
+    w.u8((rmw ? RMW : 0) | (valid ? VALID : 0));
+    REF.write(w, lastWriter);
+  },
+  read(r) {
+    const [key, ts, value, flags] = [r.latin1(), TS.read(r), r.maybeKept(), r.u8()];
+    if (flags > (RMW | VALID)) r.failed = true;
+    const [rmw, valid] = [(flags & RMW) !== 0, (flags & VALID) !== 0];
+    return { key, ts, value, rmw, valid, lastWriter: REF.read(r) };
+  },
+};
+
+const PART = struct<Omit<Chunk, 'kind'>>({
+  epoch: UINT,
+  cursor: CURSOR,
+  next: CURSOR,
+  done: BOOL,
+  of: UINT,
+  items: list(ITEM),
+});

@@ -1,0 +1,31 @@
+/** What Hermes and its data path alone say of themselves in the same words. */
+import { LINEARIZABLE } from '../../../base/mode.ts';
+import type { Key } from '../../../base/operation.ts';
+import type { Protocol } from '../protocol.ts';
+import { means } from './means.ts';
+import { HERMES_OPTIONS } from './options.ts';
+import type { CoreHolder } from './invariants.ts';
+import { tell } from '../membership/tell.ts';
+import { type Core, stateName } from './state.ts';
+import { HERMES_TIMING } from './timing.ts';
+import { printTs } from './timestamp.ts';
+
+export const COMMON = {
+  timing: HERMES_TIMING,
+  options: HERMES_OPTIONS,
+  operations: ['read', 'write', 'cas', 'add', 'getset', 'append', 'delete'],
+  modes: [LINEARIZABLE],
+  survives: { data: 'memory', clocks: 'leases' },
+  converges: true,
+  hasLeader: true,
+  tell,
+  means,
+  peek: (s: CoreHolder, key: string) => peekCore(s.core, key),
+} satisfies Partial<Protocol>;
+
+/** What a node holds of a key, for the divergence check and for people. */
+export function peekCore(s: Core, key: Key): ReturnType<Protocol['peek']> {
+  const rec = s.keys.get(key);
+  if (rec !== undefined) return { value: rec.value, ts: printTs(rec.ts), state: stateName(rec) };
+  return { value: null, ts: '0', state: s.installed?.full === true ? 'V' : 'I' };
+}

@@ -1,0 +1,98 @@
+/**
+ * The data path of Hermes as a model. Membership itself is scripted: the environment is it.
+ */
+import type { NodeId } from '../../../base/operation.ts';
+import { UserError } from '../../../base/user-error.ts';
+import { boundedModel } from '../model/bounded-model.ts';
+import type { Bounds } from '../model/bounds.ts';
+import { clientRequests, keysOf } from '../model/clients.ts';
+import type { Abstraction, Model } from '../model/model.ts';
+import { type ViewsSoFar, viewsEnvironment } from '../model/views.ts';
+import type { ScriptedCommand } from '../scripted-membership.ts';
+import type { HermesGhost } from './ghost.ts';
+import type { HermesMessage } from './messages.ts';
+import { hermesDataPath } from './data-path.ts';
+import type { ReplicaState } from './replica.ts';
+import { compareTs } from './timestamp.ts';
+
+type State = ReplicaState<undefined>;
+
+/** Throws a `UserError` on reads as requests of their own: of Hermes all reads are made, always. */
+export function hermesModel(
+  bounds: Bounds,
+): Model<State, HermesMessage, ScriptedCommand, HermesGhost, ViewsSoFar> {
+  if (bounds.reads.some((count) => count > 0))
+    throw new UserError(
+      'Reads of Hermes send no message: every node is asked for every key after each step.',
+      'Leave --reads out.',
+    );
+  const updates = clientRequests(bounds);
+  // Eager replays are replays at any time that come at once; without chance there are no virtual ids.
+  const eagerReplays = bounds.replays === 'any' ? 0 : 64;
+  const options = { x1: false, x3: false, retry: false, eagerReplays, ...bounds.options };
+  return {
+    ...boundedModel(hermesDataPath, { ...bounds, options }, updates),
+    environment: viewsEnvironment<State>(bounds, updates, {
+      look: ({ core }) => ({
+        self: core.self,
+        epoch: core.installed?.view.epoch ?? 0,
+        copied: core.transfer?.done === true,
+      }),
+      atOnce: true,
+      early: bounds.bugs.includes('promote-early'),
+    }),
+    timer: (name) =>
+      /^(replay|retry) /.test(name) ? 'free' : bounds.resends > 0 ? 'charged' : 'never',
+    probes: keysOf(bounds).map((key) => ({ f: 'get', key })),
+    probesWait: bounds.replays === 'any',
+    abstraction: abstractionOf(bounds),
+    alike: bounds.symmetry ? idle(bounds) : [],
+  };
+}
+
+/** Bugs through which a message of an old epoch or timestamp does something. */
+const UNDEAD = [
+  'epoch-not-checked',
+  'chunk-from-old-epoch',
+  'no-incarnation',
+  'ack-any-timestamp',
+  'val-any-timestamp',
+  'no-tie-break',
+];
+
+/** Epochs and timestamps of a node only grow, and a Valid key is never again Invalid at its timestamp. */
+function isDead(m: HermesMessage, { core }: State): boolean {
+  if (m.epoch < (core.installed?.view.epoch ?? 0)) return true;
+  if (m.kind !== 'ACK' && m.kind !== 'VAL') return false;
+  const rec = core.keys.get(m.key);
+  if (rec === undefined || m.epoch !== core.installed?.view.epoch) return false;
+  if (rec.pend !== undefined && compareTs(m.ts, rec.pend.ts) === 0) return false;
+  const order = compareTs(m.ts, rec.ts);
+  return order < 0 || (order === 0 && rec.state === 'V');
+}
+
+function abstractionOf(bounds: Bounds): Abstraction<State, HermesMessage> {
+  const strict = !bounds.bugs.some((bug) => UNDEAD.includes(bug));
+  return {
+    forget({ core }) {
+      core.transfer &&= { ...core.transfer, keys: 0, of: 0 };
+      for (const rec of core.keys.values()) {
+        // Only eager replays ask who wrote last; how often an INV was repeated only sets a wait.
+        if (bounds.replays === 'any') rec.lastWriter = core.self;
+        if (rec.pend !== undefined) rec.pend.resent = 0;
+      }
+    },
+    ...(strict && { dead: isDead }),
+    // A node that needs help is helped by a repeated INV, and does the same otherwise.
+    stronger: (m) => (m.kind === 'INV' && !m.re ? { ...m, re: true } : undefined),
+  };
+}
+
+/** Nodes that make no timestamps: nothing but their ids tells them apart. */
+function idle(bounds: Bounds): readonly (readonly NodeId[])[] {
+  // A shadow chooses its source by position; that bug lets everybody make timestamps.
+  if (bounds.restarts > 0 || bounds.bugs.includes('replay-new-timestamp')) return [];
+  const members = Array.from({ length: bounds.nodes }, (_, id) => id);
+  const alike = members.filter((id) => !bounds.writes[id] && !bounds.rmws[id]);
+  return alike.length > 1 ? [alike] : [];
+}

@@ -1,0 +1,185 @@
+/**
+ * State as canonical bytes: equal states give equal bytes. Keys are sorted, requests are numbered by
+ * their place in the list of open ones. Counters are not part of the state.
+ */
+import type { HermesTiming } from './timing.ts';
+import type { Reader, Writer } from '../../../base/bytes.ts';
+import { readList, readMaybe, writeList, writeMaybe } from '../../codec/compound.ts';
+import {
+  BOOL,
+  type Form,
+  INT32,
+  LATIN1,
+  RANDOM,
+  UINT,
+  nullable,
+  oneOf,
+  struct,
+} from '../../codec/forms.ts';
+import type { Config } from '../machine.ts';
+import { COMMAND, RESULT, VALUE } from '../message-codec.ts';
+import { REF, VIEW } from '../view-codec.ts';
+import { TS } from './codec.ts';
+import { newCore } from './core.ts';
+import { derive } from './install.ts';
+import {
+  type Core,
+  type KeyRec,
+  type Pend,
+  type Request,
+  type Tally,
+  type Transfer,
+  type Waiting,
+  become,
+  hold,
+  recordOf,
+} from './state.ts';
+
+/** Writes the state between two steps. */
+export function saveCore(s: Core, w: Writer): void {
+  w.uint(s.self.inc);
+  w.uint(s.nowUs);
+  writeMaybe(w, s.installed?.view, VIEW.write);
+  TIME.write(w, s.leaseUntilUs);
+  w.bool(s.lost);
+  writeMaybe(w, s.random, RANDOM.write);
+  w.uint(s.roundTripUs);
+  w.uint(s.deadlineArmedUs);
+  const open = s.open.filter((request) => request.phase !== 'done');
+  writeList(w, open, REQUEST.write);
+  const place = new Map(open.map((request, i) => [request, i]));
+  writeList(w, [...s.keys.keys()].toSorted(), (_, key) =>
+    writeKey(w, s.keys.get(key) as KeyRec, place),
+  );
+  writeList(w, s.eager, (_, rec) => w.latin1(rec.key));
+  writeMaybe(w, s.transfer, TRANSFER.write);
+  if (s.bugs['node-wide-version']) TS.write(w, s.lastInv);
+}
+
+/** Reads what `saveCore` wrote. The sink and the hints are set by the next step. */
+export function loadCore(r: Reader, config: Config<HermesTiming>): Core {
+  const s = newCore(config, r.uint());
+  s.nowUs = r.uint();
+  const view = readMaybe(r, VIEW.read);
+  if (view !== undefined) s.installed = derive(s, view);
+  s.leaseUntilUs = TIME.read(r);
+  s.lost = r.bool();
+  s.random = readMaybe(r, RANDOM.read);
+  s.roundTripUs = r.uint();
+  s.deadlineArmedUs = r.uint();
+  s.open = readList(r, () => readRequest(r, s));
+  for (const _ of Array(r.uint()).keys()) readKey(r, s);
+  s.eager = readList(r, () => s.keys.get(r.latin1()) as KeyRec);
+  s.transfer = readMaybe(r, TRANSFER.read);
+  if (s.bugs['node-wide-version']) s.lastInv = TS.read(r);
+  return s;
+}
+
+const TRANSFER = struct<Transfer>({
+  cursor: nullable(LATIN1),
+  done: BOOL,
+  keys: UINT,
+  of: UINT,
+  attempts: UINT,
+});
+
+/** Time in µs; `Infinity` has its own mark. */
+const TIME: Form<number> = {
+  write(w, us) {
+    w.bool(us === Infinity);
+    if (us !== Infinity) w.uint(us);
+  },
+  read: (r) => (r.bool() ? Infinity : r.uint()),
+};
+
+const REQUEST = struct<Omit<Request, 'rec'>>({
+  id: UINT,
+  command: COMMAND,
+  deadlineUs: TIME,
+  phase: oneOf('waiting', 'backoff', 'issued', 'doomed', 'done'),
+  attempts: UINT,
+  retryAtUs: UINT,
+});
+
+/** What every key has; what only some have stands behind it. */
+const KEY = struct<Pick<KeyRec, 'value' | 'ts' | 'rmw' | 'state' | 'lastWriter' | 'replayArmed'>>({
+  value: VALUE,
+  ts: TS,
+  rmw: BOOL,
+  state: oneOf('V', 'I', 'W', 'R'),
+  lastWriter: REF,
+  replayArmed: BOOL,
+});
+
+const PEND = struct<Omit<Pend, 'clients'>>({
+  kind: oneOf('write', 'rmw', 'replay'),
+  ts: TS,
+  value: VALUE,
+  rmw: BOOL,
+  ackedLow: INT32,
+  ackedHigh: INT32,
+  sup: BOOL,
+  resent: UINT,
+  sentUs: UINT,
+  eager: BOOL,
+  result: RESULT,
+});
+
+const TALLY = struct<Tally>({ ts: TS, low: INT32, high: INT32 });
+
+type Places = ReadonlyMap<Request, number>;
+
+function readRequest(r: Reader, s: Core): Request {
+  const request = REQUEST.read(r);
+  return { ...request, rec: recordOf(s, request.command.key) };
+}
+
+function writeKey(w: Writer, rec: KeyRec, place: Places): void {
+  w.latin1(rec.key);
+  KEY.write(w, rec);
+  writeMaybe(w, rec.pend, (_, pend) => {
+    PEND.write(w, pend);
+    writeRequests(w, pend.clients, place);
+  });
+  writeMaybe(w, rec.waiting, (_, waiting) => writeWaiting(w, waiting, place));
+  writeMaybe(w, rec.tally, TALLY.write);
+}
+
+function readKey(r: Reader, s: Core): void {
+  const rec = recordOf(s, r.latin1());
+  const { value, state, ...head } = KEY.read(r);
+  Object.assign(rec, head);
+  hold(s, rec, value);
+  const pend = readMaybe(r, () => ({ ...PEND.read(r), clients: readRequests(r, s) }));
+  become(s, rec, state, pend);
+  rec.waiting = readMaybe(r, () => readWaiting(r, s));
+  rec.tally = readMaybe(r, TALLY.read);
+  s.queued += (rec.waiting?.reads.length ?? 0) + (rec.waiting?.updates.length ?? 0);
+}
+
+function writeWaiting(w: Writer, waiting: Waiting, place: Places): void {
+  writeRequests(w, waiting.reads, place);
+  writeList(w, waiting.updates, (_, group) => writeRequests(w, group, place));
+  writeRequests(w, waiting.backoffs, place);
+  writeMaybe(w, waiting.doomed, (_, doomed) => {
+    TS.write(w, doomed.ts);
+    w.uint(place.get(doomed.request) as number);
+  });
+}
+
+function readWaiting(r: Reader, s: Core): Waiting {
+  return {
+    reads: readRequests(r, s),
+    updates: readList(r, () => readRequests(r, s)),
+    backoffs: readRequests(r, s),
+    doomed: readMaybe(r, () => ({ ts: TS.read(r), request: s.open[r.uint()] as Request })),
+  };
+}
+
+function writeRequests(w: Writer, requests: readonly Request[], place: Places): void {
+  writeList(w, requests, (_, request) => w.uint(place.get(request) as number));
+}
+
+function readRequests(r: Reader, s: Core): Request[] {
+  return readList(r, () => s.open[r.uint()] as Request);
+}

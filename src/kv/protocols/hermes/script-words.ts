@@ -1,0 +1,74 @@
+/** Hermes in transcripts: keys with their states and timestamps, and what happens inside a node. */
+import { nodeName } from '../../../base/node-name.ts';
+import type { NodeRef } from '../../../base/operation.ts';
+import type { ProtocolEvent } from '../machine.ts';
+import { type View, MEMBERSHIP_TIMER, printView } from '../membership.ts';
+import { MEMBERSHIP_WORDS, QUIET } from '../membership/script-words.ts';
+import { showValue } from '../script/operation-words.ts';
+import type { ScriptWords } from '../script/script-words.ts';
+import { SCRIPTED_WORDS } from '../scripted-words.ts';
+import { type HermesMessage, showMessage } from './messages.ts';
+import type { ReplicaState } from './replica.ts';
+import { type KeyRec, stateName } from './state.ts';
+import { printTs } from './timestamp.ts';
+
+type State = ReplicaState<unknown>;
+
+const SHOWN: ScriptWords<State> = {
+  lines: ({ core }) =>
+    new Map(sorted(core.keys.values()).map((rec) => [rec.key, brief(rec)] as const)),
+  unseen: 'V 0',
+  state({ core }, key) {
+    const view = core.installed === undefined ? 'no view' : `epoch ${core.installed.view.epoch}`;
+    const keys = [...core.keys.values()].filter((rec) => key === undefined || rec.key === key);
+    const parts = keys.map((rec) => `${rec.key} ${full(rec)}`);
+    return `${view}: ${parts.length === 0 ? 'no keys' : parts.join('; ')}`;
+  },
+  event: (event) => EVENTS[event.type]?.(event),
+  noted: ({ type }) => ['doom', 'abort', 'retry', 'replay', 'help'].includes(type),
+  ...QUIET,
+  // Requests wait for ever, so that a transcript shows what the membership does, and nothing else.
+  runs: (timer) => timer.startsWith(MEMBERSHIP_TIMER),
+};
+
+/** With the membership that decides by itself. */
+export const HERMES_SCRIPT: ScriptWords<State> = { ...SHOWN, words: MEMBERSHIP_WORDS };
+
+/** Where the script is the membership. */
+export const DATA_PATH_SCRIPT: ScriptWords<State> = { ...SHOWN, words: SCRIPTED_WORDS };
+
+function sorted(recs: Iterable<KeyRec>): KeyRec[] {
+  return [...recs].toSorted((a, b) => (a.key < b.key ? -1 : 1));
+}
+
+function brief(rec: KeyRec): string {
+  const own = rec.pend === undefined ? '' : printTs(rec.pend.ts);
+  const state = `${stateName(rec)} ${printTs(rec.ts)}`;
+  return own === '' || own === printTs(rec.ts) ? state : `${state} (own ${own})`;
+}
+
+function full(rec: KeyRec): string {
+  const waiting = rec.waiting;
+  const queue = (waiting?.reads.length ?? 0) + (waiting?.updates.length ?? 0);
+  const doomed = waiting?.doomed === undefined ? '' : `, doomed ${printTs(waiting.doomed.ts)}`;
+  const last = `last writer ${nodeName(rec.lastWriter.id)}`;
+  return `${brief(rec)} =${showValue(rec.value)}, ${last}${queue > 0 ? `, ${queue} wait` : ''}${doomed}`;
+}
+
+/** Events that a transcript shows; the others follow from messages and states. */
+const EVENTS: Readonly<Record<string, (event: ProtocolEvent) => string>> = {
+  suspect: ({ detail }) => `suspects ${nodeName((detail as NodeRef).id)}`,
+  drop: ({ detail }) => `drops ${showMessage(detail as HermesMessage)}`,
+  leave: () => 'is removed',
+  chosen: ({ detail }) => `learns ${printView(detail as View)}`,
+  retire: () => 'stops serving',
+  retry: (event) => `tries${op(event)} again`,
+  abort: (event) => `aborts ${event.ts}${op(event)}`,
+  doom: (event) => `dooms ${event.ts}${op(event)}`,
+  replay: ({ ts }) => `replays ${ts}`,
+  help: ({ ts }) => `helps with ${ts}`,
+};
+
+function op(event: ProtocolEvent): string {
+  return event.op === undefined ? '' : ` request ${event.op}`;
+}

@@ -1,0 +1,96 @@
+/** The membership's state as canonical bytes: equal states have equal ones. */
+import type { Reader, Writer } from '../../../base/bytes.ts';
+import {
+  BOOL,
+  type Form,
+  INT32,
+  LATIN1,
+  RANDOM,
+  UINT,
+  list,
+  map,
+  nullable,
+  oneOf,
+  optional,
+  set,
+  struct,
+} from '../../codec/forms.ts';
+import type { NodeId } from '../../../base/operation.ts';
+import type { Config } from '../machine.ts';
+import type { View } from '../membership.ts';
+import type { Acceptor } from '../paxos/acceptor.ts';
+import { BALLOT } from '../paxos/ballot.ts';
+import { type Proposal, majority } from '../paxos/proposer.ts';
+import { REF, VIEW } from '../view-codec.ts';
+import { ACCEPTED, IDS, MESSAGE } from './codec.ts';
+import type { Detector, Peer } from './detector.ts';
+import type { Grants, Lease } from './lease.ts';
+import type { Heartbeat } from './messages.ts';
+import type { MembershipState, Order, Waiting } from './state.ts';
+import type { MembershipTiming } from './timing.ts';
+
+const TIMES = map(UINT, UINT);
+
+const PEER_LIST = list(
+  struct<Peer>({ ref: REF, sinceUs: UINT, heardUs: UINT, last: MESSAGE as Form<Heartbeat> }),
+);
+
+const PEERS: Form<Map<NodeId, Peer>> = {
+  write(w, peers) {
+    const sorted = [...peers.values()].toSorted((a, b) => a.ref.id - b.ref.id);
+    PEER_LIST.write(w, sorted);
+  },
+  read: (r) => new Map(PEER_LIST.read(r).map((peer) => [peer.ref.id, peer])),
+};
+
+const STATE = struct<Omit<MembershipState, 'config' | 'quorum'>>({
+  acceptors: IDS,
+  self: REF,
+  random: optional(RANDOM),
+  chosen: VIEW,
+  acceptor: nullable(struct<Acceptor<View>>({ slot: UINT, promised: BALLOT, accepted: ACCEPTED })),
+  grants: struct<Grants>({
+    holds: map(LATIN1, UINT),
+    relinquished: set(LATIN1),
+    coldUntilUs: UINT,
+  }),
+  held: TIMES,
+  waiting: nullable(struct<Waiting>({ from: UINT, ballot: BALLOT, view: VIEW })),
+  proposal: nullable(
+    struct<Proposal<View>>({
+      slot: UINT,
+      ballot: BALLOT,
+      phase: oneOf('prepare', 'accept'),
+      promises: map(UINT, ACCEPTED),
+      accepts: set(UINT),
+      value: nullable(VIEW),
+      found: BOOL,
+    }),
+  ),
+  round: UINT,
+  defeats: UINT,
+  quietUntilUs: UINT,
+  askedFor: UINT,
+  durableLsn: UINT,
+  beatUs: UINT,
+  recordLsn: UINT,
+  wantSinceUs: nullable(UINT),
+  lease: struct<Lease>({ seq: UINT, sentAt: TIMES, ends: TIMES, untilUs: UINT, stopped: BOOL }),
+  detector: struct<Detector>({ peers: PEERS, highestInc: TIMES, steadySince: TIMES }),
+  intent: oneOf('member', 'left'),
+  serves: BOOL,
+  caughtUp: BOOL,
+  lost: BOOL,
+  // Ids of administrators are below zero at real hosts.
+  orders: list(struct<Order>({ id: INT32, f: oneOf('join', 'leave'), untilUs: UINT })),
+  mail: list(struct<MembershipState['mail'][number]>({ lsn: UINT, message: MESSAGE })),
+});
+
+export function saveMembership(s: MembershipState, w: Writer): void {
+  STATE.write(w, s);
+}
+
+export function loadMembership(r: Reader, config: Config<MembershipTiming>): MembershipState {
+  const s = STATE.read(r);
+  return { ...s, config, quorum: majority(s.acceptors.length) };
+}

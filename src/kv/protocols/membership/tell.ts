@@ -1,0 +1,35 @@
+/** What traces tell of views, leases and suspicion, beside messages, answers and keys. */
+import { nodeName } from '../../../base/node-name.ts';
+import type { NodeRef } from '../../../base/operation.ts';
+import type { ProtocolEvent } from '../machine.ts';
+import { type View, printView } from '../membership.ts';
+import type { Told } from '../told.ts';
+import { notice } from './notice.ts';
+
+export function tell(event: ProtocolEvent): Told | undefined {
+  switch (event.type) {
+    case 'install':
+    case 'leave': {
+      const { view } = event.detail as { readonly view: View };
+      const members = [...view.full, ...view.shadow].map(({ id }) => nodeName(id));
+      return { type: 'view', epoch: view.epoch, members, text: printView(view) };
+    }
+    case 'serves':
+      return { type: 'lease', held: true };
+    case 'lapse':
+      return { type: 'lease', held: false };
+    case 'drop':
+      return note('drops it: not of this view', event.key);
+    case 'suspect':
+      return note(`suspects ${nodeName((event.detail as NodeRef).id)}`);
+    case 'lost':
+    case 'found':
+      return note(notice(event) ?? event.type);
+    default:
+      return undefined;
+  }
+}
+
+function note(text: string, key?: string): Told {
+  return { type: 'note', text, ...(key !== undefined && { key }) };
+}

@@ -1,0 +1,91 @@
+/** The clients of an explored model: who may ask for what, in which order, and what was asked so far. */
+import { latin1Bytes, latin1Text } from '../../../base/encodings.ts';
+import { nodeName } from '../../../base/node-name.ts';
+import type { Command, NodeId } from '../../../base/operation.ts';
+import type { Bounds } from './bounds.ts';
+import type { Charge, Choice, NodeStep } from './model.ts';
+
+/** A request that a client may make once. */
+export interface ClientRequest {
+  readonly node: NodeId;
+  /** Of what kind it is: a place in `ClientsSoFar.asked`. */
+  readonly kind: number;
+  /** Its place among the requests of its node and kind, which are made in this order. */
+  readonly nth: number;
+  readonly id: number;
+  readonly command: Command;
+}
+
+/** The part of an environment's state that is about clients. */
+export interface ClientsSoFar {
+  /** By node: how many blind writes, read-modify-writes and reads were asked for. */
+  readonly asked: readonly (readonly number[])[];
+  readonly charged: Readonly<Record<Charge, number>>;
+}
+
+export function keysOf(bounds: Bounds): readonly string[] {
+  return Array.from({ length: bounds.keys }, (_, i) => `k${i}`);
+}
+
+/** Every update writes a value of its own. On several keys any of them may be the key of a request. */
+export function clientRequests(bounds: Bounds): readonly ClientRequest[] {
+  const found: ClientRequest[] = [];
+  let value = 0;
+  const add = (node: NodeId, kind: number, nth: number, make: (key: string) => Command): void => {
+    for (const key of keysOf(bounds))
+      found.push({ node, kind, nth, id: found.length + 1, command: make(key) });
+  };
+  for (let node = 0; node < bounds.nodes; node++) {
+    for (const [kind, f] of (['set', 'getset'] as const).entries()) {
+      const count = (kind === 0 ? bounds.writes : bounds.rmws)[node] ?? 0;
+      for (let nth = 0; nth < count; nth++) {
+        const bytes = latin1Bytes(String.fromCharCode(97 + value++));
+        add(node, kind, nth, (key) => ({ f, key, value: bytes }));
+      }
+    }
+    for (let nth = 0; nth < (bounds.reads[node] ?? 0); nth++)
+      add(node, 2, nth, (key) => ({ f: 'get', key }));
+  }
+  return found;
+}
+
+export function nothingAsked(nodes: number): ClientsSoFar {
+  return {
+    asked: Array.from({ length: nodes }, () => [0, 0, 0]),
+    charged: { loss: 0, dup: 0, timer: 0 },
+  };
+}
+
+/**
+ * The next request of each client. `atOnce`: it is made only when its node begins it in the same step, for
+ * protocols in which one that waits in a queue shows nothing new.
+ */
+export function nextRequests<E extends ClientsSoFar>(
+  e: E,
+  requests: readonly ClientRequest[],
+  atOnce: boolean,
+): Choice<E>[] {
+  return requests
+    .filter(({ node, kind, nth }) => e.asked[node]?.[kind] === nth)
+    .map(({ node, kind, id, command }) => {
+      const asked = e.asked.map((counts, at) =>
+        at === node ? counts.map((n, k) => (k === kind ? n + 1 : n)) : counts,
+      );
+      const text = 'value' in command ? ` ${latin1Text(command.value)}` : '';
+      const name = `${command.f} ${command.key}${text}`;
+      const input = { kind: 'request', id, command, deadlineUs: Infinity } as const;
+      const step: NodeStep = { node, name, input, ...(atOnce && { atOnce }) };
+      return { name: `${nodeName(node)} ${name}`, next: { ...e, asked }, steps: [step] };
+    });
+}
+
+/** The state after one more message was lost or repeated, or timer went off; undefined: there may be no more. */
+export function chargedWith<E extends ClientsSoFar>(
+  e: E,
+  what: Charge,
+  { loss, dup, resends }: Bounds,
+): E | undefined {
+  const most = { loss, dup, timer: resends }[what];
+  if (e.charged[what] >= most) return undefined;
+  return { ...e, charged: { ...e.charged, [what]: e.charged[what] + 1 } };
+}

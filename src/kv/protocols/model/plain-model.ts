@@ -1,0 +1,51 @@
+/**
+ * The model of a protocol that brings none of its own: clients that ask, nodes that restart with their logs,
+ * and a network that loses, repeats and reorders. Enough where nothing else has to happen first.
+ */
+import { nodeName } from '../../../base/node-name.ts';
+import type { NodeId } from '../../../base/operation.ts';
+import { UserError } from '../../../base/user-error.ts';
+import type { Protocol } from '../protocol.ts';
+import { boundedModel } from './bounded-model.ts';
+import type { Bounds } from './bounds.ts';
+import {
+  type ClientsSoFar,
+  chargedWith,
+  clientRequests,
+  nextRequests,
+  nothingAsked,
+} from './clients.ts';
+import type { Choice, Model } from './model.ts';
+
+interface SoFar extends ClientsSoFar {
+  readonly restarts: number;
+}
+
+/** Throws a `UserError` on what the protocol has no part in. */
+export function plainModel(protocol: Protocol, bounds: Bounds): Model {
+  if (bounds.removals > 0)
+    throw new UserError(
+      `The members of ${protocol.name} are not removed in a model.`,
+      'Leave --removals out.',
+    );
+  const requests = clientRequests(bounds);
+  const nodes = Array.from({ length: bounds.nodes }, (_, id) => id);
+  return {
+    ...boundedModel(protocol, bounds, requests),
+    environment: {
+      initial: { ...nothingAsked(bounds.nodes), restarts: 0 },
+      choices: (e: SoFar) => [
+        ...nextRequests(e, requests, false),
+        ...(e.restarts < bounds.restarts ? nodes.map((node) => restart(e, node)) : []),
+      ],
+      charge: (e: SoFar, what) => chargedWith(e, what, bounds),
+    },
+    fastDisks: bounds.restarts === 0,
+  };
+}
+
+function restart(e: SoFar, node: NodeId): Choice<SoFar> {
+  const step = { node, name: 'restarts', input: { kind: 'boot' } } as const;
+  const next = { ...e, restarts: e.restarts + 1 };
+  return { name: `${nodeName(node)} restarts`, next, steps: [step] };
+}

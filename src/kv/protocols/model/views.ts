@@ -1,0 +1,215 @@
+/**
+ * The environment of a data path whose membership is scripted: clients with a few operations, view changes
+ * that a membership could decide on, restarts with loss of memory.
+ *
+ * What the lease of a real membership guarantees is kept: when a view without a node is chosen, that
+ * node has no lease any more. Who installs it when, who skips an epoch, and whether a removed node ever
+ * hears of it, is open.
+ */
+import { nodeName } from '../../../base/node-name.ts';
+import type { NodeId, NodeRef } from '../../../base/operation.ts';
+import { type View, firstView, printView } from '../membership.ts';
+import { nextView } from '../next-view.ts';
+import type { ScriptedCommand } from '../scripted-membership.ts';
+import type { Bounds } from './bounds.ts';
+import {
+  type ClientRequest,
+  type ClientsSoFar,
+  chargedWith,
+  nextRequests,
+  nothingAsked,
+} from './clients.ts';
+import type { Choice, Environment, NodeInput, NodeStep } from './model.ts';
+
+/** What the environment has done so far. */
+export interface ViewsSoFar extends ClientsSoFar {
+  /** Chosen views after the first. */
+  readonly views: readonly View[];
+  /** Lives of each node so far. */
+  readonly lives: readonly number[];
+  readonly removals: number;
+  readonly restarts: number;
+  readonly joins: number;
+}
+
+/** What the environment sees of a node. */
+export interface Membered {
+  readonly self: NodeRef;
+  /** Epoch of the view that it has installed; 0: none. */
+  readonly epoch: number;
+  /** As a shadow it has copied everything. */
+  readonly copied: boolean;
+}
+
+/** What protocols differ in. @typeParam S state of a node */
+export interface Viewed<S> {
+  readonly look: (state: S) => Membered;
+  /** A request is made only when its node begins it in the same step. */
+  readonly atOnce: boolean;
+  /** Planted bug: shadows become full members whatever they have copied. */
+  readonly early: boolean;
+}
+
+type Chosen = Choice<ViewsSoFar>;
+
+export function viewsEnvironment<S>(
+  bounds: Bounds,
+  requests: readonly ClientRequest[],
+  viewed: Viewed<S>,
+): Environment<ViewsSoFar> {
+  const members = Array.from({ length: bounds.nodes }, (_, id) => id);
+  return {
+    initial: {
+      ...nothingAsked(bounds.nodes),
+      views: [],
+      lives: members.map(() => 1),
+      removals: 0,
+      restarts: 0,
+      joins: 0,
+    },
+    choices: (e) => [
+      ...nextRequests(e, requests, viewed.atOnce),
+      ...installs(e, members, viewed),
+      ...removals(e, bounds, members),
+      ...restarts(e, bounds, members),
+      ...joins(e, bounds, members),
+      ...promotions(e, viewed),
+    ],
+    permuted: (e, to) => ({
+      ...e,
+      asked: moved(e.asked, to),
+      lives: moved(e.lives, to),
+      views: e.views.map((view) => renamedView(view, to)),
+    }),
+    renamed: (given, node, to) => {
+      const { input } = given;
+      const command = input.kind === 'admin' ? (input.command as ScriptedCommand) : undefined;
+      if (command?.f !== 'view') return given;
+      return install(to[node] as number, renamedView(command.view, to), viewed) as NodeInput;
+    },
+    charge: (e, what) => chargedWith(e, what, bounds),
+  };
+}
+
+/** Any node may install any view that it is in; one that is not in it any more begins a new life. */
+function installs<S>(e: ViewsSoFar, members: readonly NodeId[], viewed: Viewed<S>): Chosen[] {
+  return e.views.flatMap((view) =>
+    members.map((node): Chosen => {
+      const leaves = refOf(view, node) === undefined;
+      const lives = e.lives.map((n, at) => (at === node && leaves ? n + 1 : n));
+      const step = install(node, view, viewed);
+      return { name: `${nodeName(node)} ${step.name}`, next: { ...e, lives }, steps: [step] };
+    }),
+  );
+}
+
+function install<S>(node: NodeId, view: View, { look }: Viewed<S>): NodeStep {
+  const own = refOf(view, node);
+  return {
+    node,
+    name: `${own === undefined ? 'leaves for' : 'installs'} ${printView(view, true)}`,
+    input: { kind: 'admin', id: 0, command: { f: 'view', view } },
+    when(state) {
+      const { self, epoch } = look(state as S);
+      return own === undefined
+        ? epoch > 0 && epoch < view.epoch
+        : self.inc === own.inc && epoch < view.epoch;
+    },
+  };
+}
+
+/** What stood at a node stands where the node goes. */
+function moved<T>(items: readonly T[], to: readonly NodeId[]): readonly T[] {
+  const found = [...items];
+  for (const [id, item] of items.entries()) found[to[id] as number] = item;
+  return found;
+}
+
+function renamedView(view: View, to: readonly NodeId[]): View {
+  const name = (refs: readonly NodeRef[]): readonly NodeRef[] =>
+    sorted(refs.map(({ id, inc }) => ({ id: to[id] as number, inc })));
+  const table = (by: View['gen']): View['gen'] =>
+    Object.fromEntries(Object.entries(by).map(([id, n]) => [to[Number(id)] as number, n]));
+  const { epoch, full, shadow, gen, maxInc } = view;
+  return { epoch, full: name(full), shadow: name(shadow), gen: table(gen), maxInc: table(maxInc) };
+}
+
+/** The lease of a removed member is over before the view without it is chosen. */
+function removals(e: ViewsSoFar, bounds: Bounds, members: readonly NodeId[]): Chosen[] {
+  if (e.removals === bounds.removals) return [];
+  return members.flatMap((node) => {
+    const view = without(latest(e), node);
+    if (view === undefined) return [];
+    return [choose({ ...e, removals: e.removals + 1 }, view, lease(node, false))];
+  });
+}
+
+function restarts(e: ViewsSoFar, bounds: Bounds, members: readonly NodeId[]): Chosen[] {
+  if (e.restarts === bounds.restarts) return [];
+  return members.map((node) => {
+    const lives = e.lives.map((n, at) => (at === node ? n + 1 : n));
+    const step: NodeStep = { node, name: 'restarts', input: { kind: 'boot' } };
+    const next = { ...e, lives, restarts: e.restarts + 1 };
+    return { name: `${nodeName(node)} restarts`, next, steps: [step] };
+  });
+}
+
+/** A new life enters as a shadow; the view drops the one before. */
+function joins(e: ViewsSoFar, bounds: Bounds, members: readonly NodeId[]): Chosen[] {
+  if (e.joins === bounds.restarts) return [];
+  const last = latest(e);
+  return members.flatMap((node) => {
+    const inc = e.lives[node] as number;
+    if (inc <= (last.maxInc[node] ?? 0)) return [];
+    const full = last.full.filter((ref) => ref.id !== node);
+    if (full.length === 0) return [];
+    const others = last.shadow.filter((ref) => ref.id !== node);
+    const view = nextView(last, full, sorted([...others, { id: node, inc }]));
+    return [choose({ ...e, joins: e.joins + 1 }, view, lease(node, false))];
+  });
+}
+
+/** A shadow that has copied everything becomes a full member, and gets a lease. */
+function promotions<S>(e: ViewsSoFar, { look, early }: Viewed<S>): Chosen[] {
+  const last = latest(e);
+  return last.shadow
+    .filter((ref) => e.lives[ref.id] === ref.inc)
+    .map((ref) => {
+      const shadow = last.shadow.filter((other) => other !== ref);
+      const view = nextView(last, sorted([...last.full, ref]), shadow);
+      const given = lease(ref.id, true);
+      const copied = (state: unknown): boolean => look(state as S).copied;
+      const step = early ? given : { ...given, name: `copied, ${given.name}`, when: copied };
+      return choose(e, view, step);
+    });
+}
+
+function choose(e: ViewsSoFar, view: View, step: NodeStep): Chosen {
+  const next = { ...e, views: [...e.views, view] };
+  return { name: `chosen: ${printView(view, true)}`, next, steps: [step] };
+}
+
+function lease(node: NodeId, unlimited: boolean): NodeStep {
+  const command = { f: 'lease', untilUs: unlimited ? Infinity : 0 } as const;
+  const name = unlimited ? 'gets a lease' : 'has no lease any more';
+  return { node, name, input: { kind: 'admin', id: 0, command } };
+}
+
+function latest(e: ViewsSoFar): View {
+  return e.views.at(-1) ?? firstView(e.lives.map((_, id) => id));
+}
+
+function without(view: View, node: NodeId): View | undefined {
+  if (refOf(view, node) === undefined) return undefined;
+  const full = view.full.filter((ref) => ref.id !== node);
+  const shadow = view.shadow.filter((ref) => ref.id !== node);
+  return full.length === 0 ? undefined : nextView(view, full, shadow);
+}
+
+function refOf(view: View, node: NodeId): NodeRef | undefined {
+  return [...view.full, ...view.shadow].find((ref) => ref.id === node);
+}
+
+function sorted(refs: readonly NodeRef[]): readonly NodeRef[] {
+  return refs.toSorted((a, b) => a.id - b.id);
+}

@@ -1,0 +1,97 @@
+/** What a node promises, and accepts (PX-2, PX-3, PX-5, PX-7, PX-11). */
+import type { NodeId, NodeRef } from '../../../base/operation.ts';
+import { positionOf } from '../rsm/log.ts';
+import { addPeer, newPeer, onPiece, patience } from '../rsm/replication.ts';
+import type { Piece } from '../rsm/snapshots.ts';
+import { accept, commitTo, install, snapshotOf } from './log.ts';
+import { hasVote } from './members.ts';
+import type { Accept, Prepare, Promise } from './messages.ts';
+import { type PaxosState, NO_LEADERSHIP } from './state.ts';
+
+export const ELECTION = 'election';
+export const HEARTBEAT = 'heartbeat';
+
+/** PX-1: the time begins anew after which it wants to lead. */
+export function awaitLeader(s: PaxosState): void {
+  s.out.setTimer(ELECTION, patience(s, s.promised === 0));
+}
+
+/** Nothing below this ballot any more. Whatever it led is over. */
+export function promise(s: PaxosState, ballot: number): void {
+  s.promised = ballot;
+  s.promiseLsn = s.out.append({ kind: 'promised', ballot });
+  stepDown(s);
+}
+
+export function stepDown(s: PaxosState): void {
+  if (s.role === 'leader') {
+    s.out.cancelTimer(HEARTBEAT);
+    if (s.out.quiet !== true) s.out.event({ type: 'steps down', detail: s.promised });
+  }
+  Object.assign(s, { role: 'acceptor', leader: null, agreed: 0, arriving: null });
+  Object.assign(s, NO_LEADERSHIP());
+  awaitLeader(s);
+}
+
+export function onPrepare(s: PaxosState, { id }: NodeRef, m: Prepare): void {
+  // Whoever was removed while it was away deposes nobody. The leader tells it.
+  if (s.leader !== null && s.leader !== id && !hasVote(s, id)) {
+    if (s.role === 'leader' && !s.peers.has(id)) addPeer(s, id, newPeer(s.proposed + 1, s.nowUs));
+    return;
+  }
+  if (m.ballot < s.promised) return refuse(s, id);
+  if (m.ballot > s.promised) promise(s, m.ballot);
+  // On disk are the promise, and all that it tells of.
+  s.out.send(id, promiseOf(s, m.behind));
+}
+
+/** PX-3 */
+function refuse({ promised, out }: PaxosState, to: NodeId): void {
+  out.send(to, { kind: 'HIGHER', ballot: promised }, 0);
+}
+
+/** PX-2: what it has accepted behind a slot. Where slots are gone, the state stands for them. */
+export function promiseOf(s: PaxosState, behind: number): Promise {
+  const { promised: ballot, base, entries, config } = s;
+  const isGone = behind < base.index;
+  const state = isGone && !config.bugs.has('trimmed-is-empty') ? snapshotOf(s) : null;
+  const from = Math.max(behind, state?.place.index ?? base.index);
+  return {
+    kind: 'PROMISE',
+    ballot,
+    behind: from,
+    entries: entries.slice(from - base.index),
+    state,
+  };
+}
+
+export function onAccept(s: PaxosState, from: NodeRef, m: Accept): void {
+  const { ballot, before, entries, commit, round } = m;
+  const { bugs } = s.config;
+  if (ballot < s.promised && !bugs.has('accept-below-promise')) return refuse(s, from.id);
+  if (ballot > s.promised) promise(s, ballot);
+  hearLeader(s, from.id);
+  const kind = m.kind === 'ACCEPT' ? 'ACCEPTED' : 'HEARD';
+  const say = (ok: boolean, index: number, after: number): void =>
+    s.out.send(from.id, { kind, ballot, ok, index, round }, after);
+  // Slots are accepted in order. What was accepted in an earlier ballot says nothing about what is chosen.
+  const known = Math.max(s.commit, s.agreed);
+  if (before.index > known) return say(false, known + 1, s.promiseLsn);
+  for (const [i, entry] of entries.entries()) accept(s, before.index + 1 + i, entry);
+  s.agreed = Math.max(known, before.index + entries.length);
+  commitTo(s, Math.min(commit, s.agreed));
+  s.current ||= s.commit >= commit;
+  say(true, s.agreed, Math.max(s.promiseLsn, positionOf(s, s.agreed)));
+}
+
+function hearLeader(s: PaxosState, id: NodeId): void {
+  if (s.role !== 'acceptor') stepDown(s);
+  else awaitLeader(s);
+  s.leader = id;
+}
+
+export function onPieceOf(s: PaxosState, from: NodeRef, m: Piece): void {
+  if (m.term !== s.promised) return;
+  hearLeader(s, from.id);
+  onPiece(s, from.id, m, install);
+}

@@ -1,0 +1,213 @@
+/** Whoever wants to lead learns what others may have chosen, and proposes it again (PX-1, PX-4, PX-6, PX-8, PX-9). */
+import type { NodeId, NodeRef } from '../../../base/operation.ts';
+import { type LogEntry, isAwaited } from '../rsm/log.ts';
+import { isMajority } from '../rsm/members.ts';
+import {
+  type Batch,
+  type Peer,
+  addPeer,
+  beforeNext,
+  isHeard,
+  newPeer,
+  onAnswer,
+  onPieced,
+  sendLacking,
+} from '../rsm/replication.ts';
+import type { Pieced } from '../rsm/snapshots.ts';
+import { ELECTION, HEARTBEAT, promise, promiseOf, stepDown } from './acceptor.ts';
+import { accept, commitTo, install, snapshotOf } from './log.ts';
+import {
+  acceptedTo,
+  isMajorityNow,
+  hasVote,
+  othersOf,
+  settledAt,
+  turnOf,
+  windowOf,
+} from './members.ts';
+import type { Accept, Accepted, Higher, Promise } from './messages.ts';
+import type { PaxosState } from './state.ts';
+import { ballotAfter } from './ballot.ts';
+
+/** PX-1: a ballot that nobody used, for it is written down before anybody hears of it. */
+export function stand(s: PaxosState): void {
+  if (s.role === 'leader') return;
+  s.leader = null;
+  if (!hasVote(s, s.config.self)) return;
+  promise(s, ballotAfter(Math.max(s.promised, s.seen), s.config.self));
+  Object.assign(s, { role: 'candidate', begin: s.commit });
+  askForPromises(s);
+}
+
+function askForPromises(s: PaxosState): void {
+  const { promised: ballot, commit: behind, promisedBy, promiseLsn } = s;
+  for (const id of othersOf(s))
+    if (!promisedBy.includes(id)) s.out.send(id, { kind: 'PREPARE', ballot, behind }, promiseLsn);
+}
+
+/** PX-8: somebody else may lead. Only silence begins another ballot, or two would outbid each other for ever. */
+export function onHigher(s: PaxosState, m: Higher): void {
+  s.seen = Math.max(s.seen, m.ballot);
+  if (m.ballot > s.promised && s.role !== 'acceptor') stepDown(s);
+}
+
+function hasPromised({ config, promisedBy }: PaxosState): (id: NodeId) => boolean {
+  return (id) => id === config.self || promisedBy.includes(id);
+}
+
+export function onPromise(s: PaxosState, { id }: NodeRef, m: Promise): void {
+  if (s.role === 'acceptor' || m.ballot !== s.promised || s.promisedBy.includes(id)) return;
+  // PX-10: as leader it has asked those that came.
+  if (s.role === 'leader' && isMajorityNow(s, hasPromised(s))) return;
+  s.promisedBy.push(id);
+  learn(s, m);
+  if (s.role === 'candidate') return takeOver(s);
+  fillSlots(s);
+  replicateToAll(s);
+}
+
+/** PX-4: of each slot what was accepted there in the highest ballot, which may be chosen. */
+function learn(s: PaxosState, { behind, entries, state }: Promise): void {
+  const { bugs } = s.config;
+  if (state !== null && state.place.index > s.commit) install(s, state.place, state.bytes);
+  for (const [i, entry] of entries.entries()) {
+    const slot = behind + 1 + i;
+    const known = s.found.get(slot);
+    const isHigher = known !== undefined && entry.term > known.term && !bugs.has('any-accepted');
+    // The own ones come last.
+    if (known === undefined || isHigher || bugs.has('own-value-first')) s.found.set(slot, entry);
+  }
+  s.begin = Math.max(s.begin, behind + entries.length);
+}
+
+/** PX-4: with the promises of a majority, its own on disk. */
+export function takeOver(s: PaxosState): void {
+  const { role, config, out, promiseLsn, durableLsn } = s;
+  if (role !== 'candidate' || promiseLsn > durableLsn || !isMajorityNow(s, hasPromised(s))) return;
+  learn(s, promiseOf(s, s.commit));
+  const fillTo = Math.max(s.begin, settledAt(s));
+  Object.assign(s, { role: 'leader', leader: config.self, proposed: s.commit, fillTo });
+  s.peers = new Map(othersOf(s).map((id) => [id, newPeer(s.commit + 1, s.nowUs)]));
+  out.cancelTimer(ELECTION);
+  out.setTimer(HEARTBEAT, config.timing.heartbeatUs);
+  out.event({ type: 'leads', detail: s.promised });
+  fillSlots(s);
+  beat(s);
+  replicateToAll(s);
+}
+
+/** PX-9: into the next slots, and to all at the same time. */
+export function propose(s: PaxosState, entries: readonly LogEntry[]): void {
+  for (const entry of entries) s.waiting.push(entry);
+  fillSlots(s);
+  replicateToAll(s);
+}
+
+/** PX-4, PX-9, PX-10: as far as it is known whose the slots are, and those have promised. */
+function fillSlots(s: PaxosState): void {
+  const { promised: term, found, waiting } = s;
+  const isPromised = isMajority(s.members, hasPromised(s));
+  const end = Math.min(s.commit + windowOf(s), isPromised ? Infinity : turnOf(s));
+  while (s.proposed < end && (s.proposed < s.fillTo || waiting.length > 0)) {
+    const slot = s.proposed + 1;
+    const entry = found.get(slot) ?? waiting.shift();
+    found.delete(slot);
+    accept(s, slot, entry === undefined ? { term } : { ...entry, term });
+    s.proposed = slot;
+  }
+}
+
+function replicateToAll(s: PaxosState): void {
+  let before: Accept | undefined;
+  for (const [id, peer] of s.peers) before = replicate(s, id, peer, before);
+}
+
+/** What a node lacks. Returns the last message, for the next node. */
+function replicate(s: PaxosState, id: NodeId, peer: Peer, before?: Accept): Accept | undefined {
+  const { promised: ballot, commit, round } = s;
+  const make = (batch: Batch): Accept => ({ kind: 'ACCEPT', ballot, ...batch, commit, round });
+  const all = { term: ballot, end: s.proposed, make, snapshot: () => snapshotOf(s) };
+  return sendLacking(s, id, peer, all, before);
+}
+
+function beatTo(s: PaxosState, id: NodeId, peer: Peer): void {
+  const { promised: ballot, commit, round } = s;
+  const before = beforeNext(s, peer);
+  s.out.send(id, { kind: 'BEAT', ballot, before, entries: [], commit, round }, 0);
+}
+
+/** A new round to all. Returns its number. */
+export function beat(s: PaxosState): number {
+  s.round++;
+  s.rounds.push([s.round, s.nowUs]);
+  for (const [id, peer] of s.peers) beatTo(s, id, peer);
+  return s.round;
+}
+
+export function onHeartbeat(s: PaxosState): void {
+  if (s.role !== 'leader') return;
+  if (!isMajorityNow(s, (id) => isHeard(s, id))) return stepDown(s);
+  if (!isMajority(s.members, hasPromised(s))) askForPromises(s);
+  beat(s);
+  for (const [id, peer] of s.peers) if (peer.next <= s.base.index) replicate(s, id, peer);
+  s.out.setTimer(HEARTBEAT, s.config.timing.heartbeatUs);
+}
+
+/** Undefined: it is no answer to this leader. */
+function heard(s: PaxosState, id: NodeId, ballot: number): Peer | undefined {
+  const peer = s.role === 'leader' && ballot === s.promised ? s.peers.get(id) : undefined;
+  if (peer !== undefined) peer.heardUs = s.nowUs;
+  return peer;
+}
+
+export function onAccepted(s: PaxosState, { id }: NodeRef, m: Accepted): void {
+  const peer = heard(s, id, m.ballot);
+  if (peer === undefined) return;
+  // After a restart it does not know which of its values are those of this ballot, and begins anew.
+  if (!m.ok) peer.match = Math.min(peer.match, m.index - 1);
+  onAnswer(peer, m, m.kind === 'ACCEPTED');
+  peer.next = Math.min(peer.next, s.proposed + 1);
+  advance(s);
+  replicate(s, id, peer);
+}
+
+export function onPiecedBy(s: PaxosState, { id }: NodeRef, m: Pieced): void {
+  const peer = heard(s, id, m.term);
+  if (peer !== undefined && onPieced(peer, m) !== 'old') replicate(s, id, peer);
+}
+
+/** PX-6: what a majority has accepted in this ballot, on disk, is chosen. */
+export function advance(s: PaxosState): void {
+  if (s.role !== 'leader') return;
+  const { self } = s.config;
+  const accepted = acceptedTo(s, (id) => (id === self ? s.written : (s.peers.get(id)?.match ?? 0)));
+  // Others may know more slots to be chosen than it has proposed again.
+  const slot = Math.min(accepted, s.proposed);
+  if (slot <= s.commit) return;
+  const after = s.commit;
+  const { changed, proposed } = s;
+  commitTo(s, slot);
+  if (s.changed !== changed) beginChange(s);
+  fillSlots(s);
+  if (s.proposed > proposed) replicateToAll(s);
+  // Whoever was asked waits for it; the others hear of it with what comes next.
+  for (const [id, peer] of s.peers)
+    if (peer.next > s.proposed && isAwaited(s, after, id)) beatTo(s, id, peer);
+}
+
+/** PX-10: those that came have to promise, and slots are filled until the change is over. */
+function beginChange(s: PaxosState): void {
+  // It may have found the change when it began to lead, and not know those that came.
+  for (const id of othersOf(s))
+    if (!s.peers.has(id)) addPeer(s, id, newPeer(s.proposed + 1, s.nowUs));
+  s.fillTo = Math.max(s.fillTo, settledAt(s));
+  if (!isMajority(s.members, hasPromised(s))) askForPromises(s);
+}
+
+/** PQ-3: somebody waits for a slot that nobody works on. */
+export function fill(s: PaxosState, slot: number): void {
+  if (s.role !== 'leader' || slot <= s.fillTo) return;
+  s.fillTo = slot;
+  fillSlots(s);
+  replicateToAll(s);
+}

@@ -1,0 +1,90 @@
+/** What a node has accepted, on its disk, and what of it is carried out (PX-5, PX-7, PX-10, PX-11). */
+import { UINT, struct } from '../../codec/forms.ts';
+import {
+  type LogEntry,
+  type NameOf,
+  type Place,
+  carryOutTo,
+  compactTo,
+  forgetTo,
+  lastIndex,
+  put,
+  takeState,
+  termAt,
+} from '../rsm/log.ts';
+import { MEMBERS } from '../rsm/members.ts';
+import { type Snapshot, snapshotWith, stateOf, writeDown } from '../rsm/snapshots.ts';
+import { turnOf } from './members.ts';
+import type { PaxosRecord } from './messages.ts';
+import type { PaxosState } from './state.ts';
+
+/** An update may be proposed in several ballots: it is told by itself. */
+export const byUpdate: NameOf = ({ write, members }) => {
+  if (write !== undefined) return `${write.origin.id}.${write.origin.inc}/${write.id}`;
+  return members === undefined ? 'nothing' : `members ${members.epoch}`;
+};
+
+/** PX-5: in the place of whatever was accepted there in an earlier ballot. What stands behind it stays. */
+export function accept(s: PaxosState, slot: number, entry: LogEntry): void {
+  if (slot <= s.base.index || termAt(s, slot) === entry.term) return;
+  const lsn = s.out.append({ kind: 'entry', index: slot, entry });
+  if (entry.members !== undefined) s.changing = Math.max(s.changing, slot);
+  if (slot > lastIndex(s)) return put(s, entry, lsn);
+  s.entries[slot - s.base.index - 1] = entry;
+  s.written = Math.min(s.written, slot - 1);
+  const before = s.writing.map(([at, index]) => [at, Math.min(index, slot - 1)] as const);
+  s.writing = [...before, [lsn, slot]];
+}
+
+export function commitTo(s: PaxosState, slot: number): void {
+  if (slot <= s.commit) return;
+  const after = s.commit;
+  carryOutTo(s, slot, s.promised, byUpdate);
+  if (s.changing > after) takeChanges(s, after);
+  const gone = compactTo(s);
+  if (gone !== undefined) forgetTo(s, gone);
+  // PX-10: whoever restarts must not ask the members before for slots that they have no part in.
+  const turn = turnOf(s);
+  if (gone !== undefined || (after < turn && slot >= turn)) writeAll(s);
+}
+
+/** PX-10: the changes among what was carried out behind a slot. */
+function takeChanges(s: PaxosState, after: number): void {
+  for (let slot = after + 1; slot <= s.commit; slot++) {
+    const { members } = s.entries[slot - s.base.index - 1] as LogEntry;
+    if (members === undefined) continue;
+    Object.assign(s, { before: s.members, members, changed: slot });
+    // PQ-4: a read that asked the members before asks again.
+    s.tops = new Map();
+    if (s.config.mode === 'quorum' && s.clients.batch !== null) s.clients.batch.index = null;
+  }
+}
+
+function writeAll(s: PaxosState): void {
+  const promised = { kind: 'promised', ballot: s.promised } as const;
+  s.promiseLsn = writeDown<PaxosRecord>(s, snapshotOf(s), promised);
+}
+
+/** The last change of members. */
+export const CHANGE = struct<Pick<PaxosState, 'before' | 'members' | 'changed'>>({
+  before: MEMBERS,
+  members: MEMBERS,
+  changed: UINT,
+});
+
+/** The state as it is, and the last change of members, if there was one. */
+export function snapshotOf(s: PaxosState): Snapshot {
+  return snapshotWith(s, (w) => {
+    if (s.changed > 0) CHANGE.write(w, s);
+  });
+}
+
+/** The state of the leader takes the place of the own one. False: these bytes are none. */
+export function install(s: PaxosState, place: Place, bytes: Uint8Array): boolean {
+  const state = stateOf(bytes, CHANGE.read);
+  if (state === undefined) return false;
+  // Whatever it has accepted behind that may be chosen.
+  takeState(s, place, state, true);
+  writeAll(s);
+  return true;
+}

@@ -1,0 +1,281 @@
+/**
+ * What every protocol has to keep, whatever it does: a new one is done when it passes. Seeds draw clients,
+ * links, clocks, partitions and crashes; whoever forgets what it must not forget is found by its clients.
+ */
+import { describe, expect, test } from 'vitest';
+import { Reader, Writer } from '../../base/bytes.ts';
+import type { OpName } from '../../base/operation.ts';
+import { random } from '../../base/random.ts';
+import { checkHistory } from '../../checkers/check.ts';
+import { parseConfiguration } from '../explore/configurations.ts';
+import { explore } from '../explore/explore.ts';
+import { modelOf } from '../explore/model-of.ts';
+import { Driver } from '../sim/driver.ts';
+import { CALM } from '../sim/network.case.ts';
+import { Network } from '../sim/network.ts';
+import { drawScenario, type Scenario } from '../sim/scenario.case.ts';
+import type { Judge } from '../sim/replay.ts';
+import { simulate } from '../sim/simulate.case.ts';
+import { NO_DEADLINE } from '../sim/step.ts';
+import { World } from '../sim/world.ts';
+import type { Effects, Machine } from './machine.ts';
+import { NO_EFFECTS } from './machine.ts';
+import { type Protocol, timingOf } from './protocol.ts';
+
+const SEEDS = Number(process.env['HERMES_SEEDS'] ?? 80);
+
+export interface Conformance {
+  /** Runs of each mode. Default 80, or `HERMES_SEEDS`. */
+  readonly seeds?: number;
+  /** States of keys in which nothing is left to do. Default `V`. */
+  readonly restful?: readonly string[];
+  /** False: another test hunts its planted bugs. */
+  readonly bugs?: boolean;
+}
+
+/** Defines the tests of one protocol. */
+export function conforms(
+  protocol: Protocol,
+  { seeds = SEEDS, restful = ['V'], bugs = true }: Conformance = {},
+): void {
+  describe.each([...protocol.modes])('used as $name', ({ name, promises }) => {
+    test(
+      `keeps its promise and comes to rest, in ${seeds} runs`,
+      { timeout: 60_000 + 400 * seeds },
+      () => {
+        let answered = 0;
+        for (let seed = 1; seed <= seeds; seed++) {
+          const scenario = swarm(protocol, seed, name);
+          const options = { judge: judgeOf(promises), rejoins: true, restful };
+          const { world, failure } = simulate(protocol, scenario, options);
+          expect(failure, `seed ${seed}`).toBeUndefined();
+          answered += world.ledger.events.filter(({ type }) => type === 'ok').length;
+        }
+        expect(answered).toBeGreaterThan(10 * seeds);
+      },
+    );
+  });
+
+  test('what it saves, says and writes down survives its bytes', { timeout: 60_000 }, () => {
+    for (let seed = 1, steps = 0; steps < 4_000; seed++) {
+      const scenario = swarm(protocol, seed);
+      const { world, failure } = simulate(overBytes(protocol), scenario, { settle: false });
+      expect(failure, `seed ${seed}`).toBeUndefined();
+      steps += world.stepId;
+    }
+  });
+
+  test('no bytes make its codecs throw', () => {
+    const of = random(1);
+    for (let i = 0; i < 20_000; i++) {
+      const bytes = Buffer.from(Array.from({ length: of.below(40) }, () => of.below(256)));
+      const kind = 16 + of.below(protocol.messages.kinds.length + 2);
+      const message: unknown = protocol.messages.decode(kind, new Reader(bytes));
+      if (message !== undefined) protocol.show(message);
+      protocol.records.decode(new Reader(bytes));
+    }
+  });
+
+  test('refuses what it does not serve, with a definite error', () => {
+    const world = calmWorld(protocol);
+    const driver = calmDriver(world);
+    driver.run(SOON_US, () => false);
+    const refused = Object.entries(VALUES).filter(([f]) => !protocol.operations.includes(f));
+    for (const [f, value] of refused) world.request(0, 1, { f, key: 0, value }, NO_DEADLINE);
+    driver.run(2 * SOON_US, () => world.ledger.open.size === 0);
+    const failed = world.ledger.events.filter(({ type }) => type === 'fail');
+    expect(failed.map(({ f }) => f)).toEqual(refused.map(([f]) => f));
+  });
+
+  test('says nothing and writes nothing where nobody asks for anything, but heartbeats', () => {
+    const world = calmWorld(protocol);
+    const driver = calmDriver(world);
+    driver.run(SOON_US, () => false);
+    const written = world.hosts.map(({ disk }) => disk.lsn);
+    const said = new Set<string>();
+    const { sent } = driver;
+    driver.sent = (envelope) => {
+      said.add(protocol.show(envelope.message).split(' ')[0] as string);
+      sent.call(driver, envelope);
+    };
+    driver.run(SOON_US + 60_000_000, () => false);
+    expect([...said].filter((kind) => !protocol.script.quietMessages.includes(kind))).toEqual([]);
+    expect(world.hosts.map(({ disk }) => disk.lsn)).toEqual(written);
+  });
+
+  const changeable = protocol.members === undefined ? [] : [protocol.members];
+  test.for(changeable)('a brand-new node joins, and leaves again', ({ join, leave }) => {
+    const world = calmWorld(protocol);
+    const driver = new Driver(world, new Network(4, CALM, random(1)));
+    const status = () => protocol.machine.status(world.hosts[3]?.state, world.nowUs(3));
+    driver.run(SOON_US, () => false);
+    world.request(0, 1, { f: 'write', key: 0, value: 7 }, NO_DEADLINE);
+    world.add();
+    for (const [word, state] of [
+      [join, 'serving'],
+      [leave, 'left'],
+      [join, 'serving'],
+    ] as const) {
+      world.admin(3, [word as string]);
+      driver.run(world.atUs + SOON_US, () => status().state === state);
+      expect(status().state).toBe(state);
+    }
+    expect(status().keys['all']).toBe(1);
+  });
+
+  if (!bugs) return;
+  const explored = protocol.bugs.filter(({ explore: where }) => typeof where === 'string');
+  describe.each(explored)('$zoo $name', ({ name, explore: configuration, options }) => {
+    test('is found by exploring', async () => {
+      const bounds = parseConfiguration(configuration as string, protocol)!;
+      const of = (planted: readonly string[]) =>
+        modelOf(protocol, { ...bounds, options: { ...bounds.options, ...options }, bugs: planted });
+      const limits = { states: 100_000 };
+      expect((await explore(of([name]), { limits })).valid).toBe(false);
+      expect((await explore(of([]), { limits: { states: 5_000 } })).valid).not.toBe(false);
+    });
+  });
+}
+
+/** Until everything that begins has begun, µs. */
+const SOON_US = 10_000_000;
+
+/** What each operation is asked with. */
+const VALUES: Readonly<Record<string, number | null | readonly number[]>> = {
+  read: null,
+  write: 1,
+  cas: [1, 2],
+  getset: 3,
+  add: 1,
+  delete: null,
+};
+
+function calmWorld(protocol: Protocol): World {
+  const timing = timingOf(protocol);
+  return new World(protocol, {
+    nodes: 3,
+    timing,
+    options: {},
+    bugs: [],
+    seed: 1,
+    keys: ['register'],
+  });
+}
+
+function calmDriver(world: World): Driver {
+  return new Driver(world, new Network(3, CALM, random(1)));
+}
+
+/** What a seed means for this protocol: only what it serves, and only faults that it has to survive. */
+export function swarm(protocol: Protocol, seed: number, mode?: string): Scenario {
+  const serves = (f: OpName): boolean => protocol.operations.includes(f);
+  const kinds = (['register', 'register', 'counter', 'list'] as const).filter(
+    (kind) => kind === 'register' || serves(kind === 'counter' ? 'add' : 'append'),
+  );
+  const onDisk = protocol.survives.data === 'disk';
+  const drawn = drawScenario(seed, { kinds, crashes: onDisk, deadlines: onDisk });
+  const { mix, world } = drawn;
+  const scale = random(seed).split('scale of timers').pick([0.05, 0.2, 1]);
+  return {
+    ...drawn,
+    mix: {
+      read: mix.read,
+      write: mix.write + 1,
+      cas: serves('cas') ? mix.cas : 0,
+      setnx: serves('cas') ? mix.setnx : 0,
+      getset: serves('getset') ? mix.getset : 0,
+      delete: serves('delete') ? mix.delete : 0,
+    },
+    world: { ...world, timing: timingOf(protocol, scale), ...(mode !== undefined && { mode }) },
+    backOffUs: 100_000 * scale,
+  };
+}
+
+/** A search for an order of many open operations may take too long: that run says nothing. */
+function judgeOf(promises: readonly string[]): Judge {
+  return (history, world) => {
+    for (const model of ['register', 'append-list'] as const) {
+      const isList = (key: unknown): boolean => world.config.keys[key as number] === 'list';
+      const events = history.events.filter(({ key }) => isList(key) === (model === 'append-list'));
+      const request = { checkers: promises, model, limits: { steps: 20_000 } };
+      const verdict = checkHistory({ ...history, events }, request);
+      if (verdict.valid === false) return verdict.anomalies[0]?.why;
+    }
+    return undefined;
+  };
+}
+
+/** The same protocol, each of whose steps begins from bytes, and whose effects are held to theirs. */
+function overBytes(protocol: Protocol): Protocol {
+  const { machine } = protocol;
+  const strangers: unknown[] = [];
+  const checked = (out: Effects<unknown, unknown>): Effects<unknown, unknown> => ({
+    ...NO_EFFECTS,
+    quiet: false,
+    send(to, message, after) {
+      if (strangers.length < 500) strangers.push(message);
+      out.send(to, overMessage(protocol, message), after);
+    },
+    append: (record) => out.append(overRecord(protocol, record)),
+    checkpoint: (records) => out.checkpoint(records.map((record) => overRecord(protocol, record))),
+    reply: (id, result, after) => out.reply(id, result, after),
+    reborn: () => out.reborn(),
+    setTimer: (id, inUs) => out.setTimer(id, inUs),
+    cancelTimer: (id) => out.cancelTimer(id),
+    event: (event) => out.event(event),
+  });
+  let steps = 0;
+  const again: Machine<{ state: unknown; config: never }, unknown, unknown, unknown, unknown> = {
+    ...machine,
+    invariants: {},
+    init: (config, boot, nowUs, out) => {
+      const former: unknown = boot.former?.state;
+      const state: unknown = machine.init(config, { ...boot, former }, nowUs, checked(out));
+      return { state, config: config as never };
+    },
+    step(s, input, nowUs, out) {
+      // Heartbeats make runs of very many steps: some of them will do.
+      if (++steps > 2_000 && steps % 20 !== 0)
+        return machine.step(s.state, input, nowUs, checked(out));
+      const saved = machine.save(s.state);
+      s.state = machine.load(saved, s.config);
+      if (!Buffer.from(machine.save(s.state)).equals(saved))
+        throw new Error('a state that was saved and loaded is saved as other bytes');
+      if (strangers.length > 0) {
+        // Whatever was ever said, by whomever, may come at any time: it throws nothing.
+        const message = strangers[steps % strangers.length];
+        const stranger = { id: steps % 3, inc: 1 + (steps % 2) };
+        const copy: unknown = machine.load(saved, s.config);
+        machine.step(copy, { kind: 'message', from: stranger, message }, nowUs, NO_EFFECTS);
+      }
+      machine.step(s.state, input, nowUs, checked(out));
+    },
+    save: ({ state }) => machine.save(state),
+    load: (bytes, config) => ({ state: machine.load(bytes, config), config: config as never }),
+    status: ({ state }, nowUs) => machine.status(state, nowUs),
+  };
+  return { ...protocol, machine: again, peek: ({ state }, key) => protocol.peek(state, key) };
+}
+
+function overMessage({ messages, show }: Protocol, message: unknown): unknown {
+  const w = new Writer();
+  const kind = messages.encode(message, w);
+  const bytes = Buffer.from(w.view());
+  const read: unknown = messages.decode(kind, new Reader(bytes));
+  w.reset();
+  if (read === undefined || messages.encode(read, w) !== kind || !bytes.equals(w.view()))
+    throw new Error(`${show(message)} does not survive its bytes`);
+  return read;
+}
+
+function overRecord({ records }: Protocol, record: unknown): unknown {
+  const w = new Writer();
+  records.encode(record, w);
+  const bytes = Buffer.from(w.view());
+  const read: unknown = records.decode(new Reader(bytes));
+  w.reset();
+  if (read !== undefined) records.encode(read, w);
+  if (!bytes.equals(w.view()))
+    throw new Error(`${JSON.stringify(record)} does not survive its bytes`);
+  return read;
+}

@@ -1,0 +1,37 @@
+/** Following somebody, or nobody: what a node is while it does not lead (RF-1, RF-2). */
+import type { NodeId } from '../../../base/operation.ts';
+import { patience } from '../rsm/replication.ts';
+import type { RaftState } from './state.ts';
+
+export const ELECTION = 'election';
+export const HEARTBEAT = 'heartbeat';
+
+/** RF-3: the time begins anew after which it asks for votes. */
+export function awaitLeader(s: RaftState): void {
+  s.out.setTimer(ELECTION, patience(s, s.term === 0));
+}
+
+/** RF-1: a later term has begun somewhere. */
+export function enterTerm(s: RaftState, term: number): void {
+  writeVote(s, term, null);
+  follow(s, null);
+}
+
+/** Term and vote are one record: written apart, a crash between them forgets the vote. */
+export function writeVote(s: RaftState, term: number, vote: NodeId | null): void {
+  Object.assign(s, { term, vote });
+  if (!s.config.bugs.has('vote-in-memory')) s.voteLsn = s.out.append({ kind: 'vote', term, vote });
+}
+
+/** Whatever it led is over. */
+export function follow(s: RaftState, leader: NodeId | null): void {
+  if (s.role === 'leader') {
+    s.out.cancelTimer(HEARTBEAT);
+    Object.assign(s, { peers: new Map(), rounds: [], confirmations: [], handing: null });
+    s.leaseUntilUs = 0;
+    if (s.out.quiet !== true) s.out.event({ type: 'steps down', detail: s.term });
+  }
+  Object.assign(s, { role: 'follower', leader, asking: false, votes: [] });
+  Object.assign(s, { agreed: 0, arriving: null });
+  awaitLeader(s);
+}

@@ -1,0 +1,200 @@
+/**
+ * A replica whose members are those of a view: a data path and a membership, composed once for all protocols and hosts.
+ * Each input goes to the part that it concerns; views and leases go from the membership to the data path, hints back.
+ */
+import { Reader, Writer } from '../../base/bytes.ts';
+import type { Command, NodeRef } from '../../base/operation.ts';
+import type { DataPath, Place } from './in-view.ts';
+import type {
+  Concerns,
+  Config,
+  Effects,
+  Ghost,
+  Input,
+  Invariant,
+  Machine,
+  TimerId,
+} from './machine.ts';
+import {
+  MEMBERSHIP_TIMER,
+  type Membership,
+  type MembershipHints,
+  type Standing,
+  type View,
+  type ViewPort,
+  has,
+  isMember,
+} from './membership.ts';
+import type { MachineStatus } from './status.ts';
+
+type Kinded = { readonly kind: string };
+
+/** @typeParam C state of the data path, @typeParam S state of the membership */
+export interface Replica<C, S> {
+  readonly core: C;
+  readonly membership: S;
+  readonly port: ViewPort;
+  /** Planted bug M18: nobody has incarnations, every life of a node is its first. */
+  readonly isAgeless: boolean;
+}
+
+/** What a data path brings. @typeParam C its state, @typeParam M its messages, @typeParam G ghost */
+export interface DataRules<C extends DataPath, M extends Kinded, G> {
+  /** A node without keys, in no view. */
+  create(config: Config, incarnation: number): C;
+  /** Before it has a membership. `former`: its state in the life before, if its process lives on. */
+  begin?(core: C, former: C | undefined): void;
+  isOwn(message: Kinded): message is M;
+  request(core: C, id: number, command: Command, deadlineUs: number): void;
+  message(core: C, from: NodeRef, message: M): void;
+  timer(core: C, timer: TimerId): void;
+  gone(core: C, id: number): void;
+  /** The end of every step, whichever part it concerned. */
+  settle(core: C, input?: Input<unknown, unknown>): void;
+  placeOf(core: C): Place;
+  /** A later view, of which it is a member. */
+  install(core: C, view: View): void;
+  /** It is no member any more: answers everyone, forgets everything. */
+  stop(core: C): void;
+  /** May it answer and admit requests? */
+  serves(core: C, nowUs: number): boolean;
+  status(core: C): Pick<MachineStatus, 'role' | 'keys' | 'counters'> & Partial<MachineStatus>;
+  save(core: C, w: Writer): void;
+  load(r: Reader, config: Config): C;
+  readonly ghost: Ghost<G>;
+  readonly invariants: Readonly<Record<string, Invariant<{ readonly core: C }, Kinded, G>>>;
+  readonly concerns?: Concerns;
+}
+
+export function replicaOf<C extends DataPath, M extends Kinded, G, S, MM extends Kinded, R, A>(
+  data: DataRules<C, M, G>,
+  membership: Membership<S, MM, R, A>,
+): Machine<Replica<C, S>, M | MM, R, A, G> {
+  const { ghost, invariants, concerns } = data;
+
+  function join(core: C, state: S, config: Config): Replica<C, S> {
+    Object.assign(core, { hints: hintsTo(membership, state, core) });
+    const isAgeless = config.bugs.has('no-incarnation');
+    return { core, membership: state, port: portOf(core, data), isAgeless };
+  }
+
+  return {
+    init(config, given, nowUs, out) {
+      const boot = config.bugs.has('no-incarnation') ? { ...given, incarnation: 1 } : given;
+      const core = data.create(config, boot.incarnation);
+      enter(core, nowUs, out);
+      data.begin?.(core, given.former?.core);
+      const state = membership.init(config, boot, nowUs, out, portOf(core, data));
+      data.settle(core);
+      return join(core, state, config);
+    },
+
+    step(s, given, nowUs, out) {
+      const { core } = s;
+      const input =
+        s.isAgeless && given.kind === 'message'
+          ? { ...given, from: { id: given.from.id, inc: 1 } }
+          : given;
+      enter(core, nowUs, out);
+      if (input.kind === 'request') data.request(core, input.id, input.command, input.deadlineUs);
+      else if (input.kind === 'message' && data.isOwn(input.message))
+        data.message(core, input.from, input.message);
+      else if (input.kind === 'timer' && !input.timer.startsWith(MEMBERSHIP_TIMER))
+        data.timer(core, input.timer);
+      else if (input.kind === 'gone') data.gone(core, input.id);
+      else membership.step(s.membership, input as Input<MM, A>, nowUs, out, s.port);
+      data.settle(core, input);
+    },
+
+    save({ core, membership: state }) {
+      const w = new Writer();
+      data.save(core, w);
+      membership.save(state, w);
+      return Uint8Array.from(w.view());
+    },
+
+    load(bytes, config) {
+      const r = new Reader(bytes);
+      const core = data.load(r, config);
+      return join(core, membership.load(r, config), config);
+    },
+
+    status: ({ core, membership: state }, nowUs) =>
+      statusOf(core, data, nowUs, membership.standing(state, nowUs)),
+    ghost,
+    invariants,
+    ...(concerns && { concerns }),
+  };
+}
+
+/** Both parts send through the same sink: each sends its own messages only. */
+function enter(core: DataPath, nowUs: number, out: Effects<never, never>): void {
+  core.nowUs = nowUs;
+  core.out = out;
+}
+
+/** Hints go to the membership within the step that gives them. */
+function hintsTo<S, M, R, A>(
+  membership: Membership<S, M, R, A>,
+  state: S,
+  core: DataPath,
+): MembershipHints {
+  const out = (): Effects<M, R> => core.out as unknown as Effects<M, R>;
+  return {
+    suspect: (ref) => membership.suspect(state, ref, core.nowUs, out()),
+    behind: (epoch, from) => membership.behind(state, epoch, from, core.nowUs, out()),
+    caughtUp: () => membership.caughtUp(state, core.nowUs, out()),
+  };
+}
+
+/** What the membership may do to the data path. */
+function portOf<C extends DataPath>(
+  core: C,
+  data: Pick<DataRules<C, never, never>, 'placeOf' | 'install' | 'stop'>,
+): ViewPort {
+  return {
+    view(view) {
+      const before = data.placeOf(core);
+      const { self, out } = core;
+      const isIn = isMember(view, self);
+      if (before === undefined ? !isIn : view.epoch <= before.view.epoch) return;
+      const promoted = before?.full === false && has(view.full, self);
+      out.event({ type: isIn ? 'install' : 'leave', detail: { self, view, promoted } });
+      if (isIn) return data.install(core, view);
+      data.stop(core);
+      // Under this identity it never comes back.
+      out.reborn();
+    },
+    lease(untilUs) {
+      core.leaseUntilUs = untilUs;
+    },
+    lost(lost) {
+      core.lost = lost;
+    },
+  };
+}
+
+function statusOf<C extends DataPath>(
+  core: C,
+  data: Pick<DataRules<C, never, never>, 'placeOf' | 'serves' | 'status'>,
+  nowUs: number,
+  { left, ...standing }: Standing,
+): MachineStatus {
+  const { self, leaseUntilUs, lost } = core;
+  const place = data.placeOf(core);
+  const { full, shadow }: Pick<View, 'full' | 'shadow'> = place?.view ?? { full: [], shadow: [] };
+  const idle = place === undefined ? 'not-member' : place.full ? 'no-lease' : 'joining';
+  const { role, ...own } = data.status(core);
+  return {
+    id: self.id,
+    incarnation: self.inc,
+    state: left ? 'left' : lost ? 'lost' : data.serves(core, nowUs) ? 'serving' : idle,
+    role,
+    epoch: place?.view.epoch ?? 0,
+    members: [...full, ...shadow],
+    copying: shadow.map(({ id }) => id),
+    leaseLeftUs: leaseUntilUs === Infinity ? null : Math.max(0, leaseUntilUs - nowUs),
+    ...standing,
+    ...own,
+  };
+}

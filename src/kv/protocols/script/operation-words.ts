@@ -1,0 +1,56 @@
+/** Requests, answers and durations in the words of scripts. */
+import { utf8Bytes, utf8Text } from '../../../base/encodings.ts';
+import type { Bytes, Command, Result } from '../../../base/operation.ts';
+
+/** A value for people: quoted text, cut after 40 characters; `nothing` if absent. */
+export function showValue(value: Bytes | null): string {
+  if (value === null) return 'nothing';
+  const text = utf8Text(value);
+  return JSON.stringify(text.length > 40 ? `${text.slice(0, 40)}…` : text);
+}
+
+export function showResult(result: Result): string {
+  switch (result.type) {
+    case 'value':
+      return showValue(result.value);
+    case 'done':
+      return 'done';
+    case 'integer':
+      return String(result.value);
+    case 'mismatch':
+      return `no: it is ${showValue(result.observed)}`;
+    case 'error':
+      return `${result.code} ${result.message}`;
+  }
+}
+
+export function parseCommand(f: string | undefined, args: readonly string[]): Command {
+  const [key = 'k', a, b] = args;
+  switch (f) {
+    case 'get':
+    case 'delete':
+      return { f, key };
+    case 'set':
+    case 'setxx':
+    case 'getset':
+    case 'append':
+      return { f, key, value: bytes(a) };
+    case 'add':
+      return { f, key, delta: BigInt(a ?? 1) };
+    case 'cas':
+      return { f, key, expected: a === 'nothing' ? null : bytes(a), value: bytes(b) };
+    default:
+      throw new TypeError(`no such operation: ${f}`);
+  }
+}
+
+function bytes(text: string | undefined): Bytes {
+  return utf8Bytes(text ?? '');
+}
+
+/** `50ms`, `2s`, `10us` in microseconds. */
+export function micros(text: string | undefined): number {
+  const [, number, unit] = /^(\d+)(us|ms|s)$/.exec(text ?? '') ?? [];
+  if (number === undefined) throw new TypeError(`not a duration: ${text}`);
+  return Number(number) * (unit === 's' ? 1_000_000 : unit === 'ms' ? 1000 : 1);
+}

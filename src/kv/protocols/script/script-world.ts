@@ -1,0 +1,361 @@
+/**
+ * The world of a script: a few machines whose messages lie in the network until somebody delivers them,
+ * whose timers wait until they are fired, and a transcript of what they do.
+ */
+import { nodeId, nodeName } from '../../../base/node-name.ts';
+import type { NodeId, NodeRef, Result } from '../../../base/operation.ts';
+import { Disk } from '../disk.ts';
+import { sameBytes } from '../../../base/memory.ts';
+import type { Config, Effects, Input, ProtocolEvent } from '../machine.ts';
+import { type Protocol, timingOf } from '../protocol.ts';
+import { showResult } from './operation-words.ts';
+
+/** A message under way. */
+export interface Flight {
+  /** Unique for the send. */
+  readonly id: string;
+  readonly from: NodeRef;
+  readonly to: NodeId;
+  readonly message: unknown;
+}
+
+export interface Node {
+  readonly name: string;
+  inc: number;
+  state: unknown;
+  readonly timers: Map<string, number>;
+  /** The lines that describe it, as they were shown last. */
+  shown: ReadonlyMap<string, string>;
+  up: boolean;
+  /** Nothing that is appended reaches its disk for now. */
+  slow: boolean;
+  /** Its log, and what waits for it: each effect as the way to carry it out. */
+  readonly disk: Disk<() => void>;
+  reborn: boolean;
+}
+
+/** How the nodes of a world are made. */
+export interface Setting {
+  readonly protocol: Protocol;
+  readonly nodes: number;
+  readonly bugs: ReadonlySet<string>;
+  readonly options: Config['options'];
+  readonly mode?: string;
+  /** False: the script itself restarts a machine that asks to be reborn. */
+  readonly bearsAnew: boolean;
+}
+
+/** Is told what happens, in order. Everything between `began` and `ended` belongs to one step. */
+export interface ScriptWatcher {
+  /** A node boots, or takes an input; `flight`: the message that it is. */
+  began(node: Node, what: 'boot' | Input<unknown, unknown>, flight?: Flight): void;
+  sent(flight: Flight): void;
+  replied(node: Node, id: number, result: Result): void;
+  happened(node: Node, event: ProtocolEvent): void;
+  ended(node: Node): void;
+  /** A message is lost. */
+  dropped(flight: Flight): void;
+  crashed(node: Node): void;
+  /** An invariant broke for the first time. */
+  broke(name: string, message: string): void;
+}
+
+export class ScriptWorld {
+  nodes: Node[] = [];
+  flights: Flight[] = [];
+  nowUs = 0;
+  /** What the transcript shows of the command under way. */
+  lines: string[] = [];
+  /** Links that carry nothing, as `n1>n2`. */
+  readonly cut = new Set<string>();
+  #setting: Setting;
+  #ghost: unknown;
+  readonly #broken = new Set<string>();
+  #sends = 0;
+  readonly #reload: boolean;
+  readonly #watcher: ScriptWatcher | undefined;
+
+  /** @param reload saves and loads the state after every step */
+  constructor(setting: Setting, reload: boolean, watcher?: ScriptWatcher) {
+    this.#setting = setting;
+    this.#reload = reload;
+    this.#watcher = watcher;
+    this.start(setting);
+  }
+
+  get protocol(): Protocol {
+    return this.#setting.protocol;
+  }
+
+  /** A new world; everything before it is forgotten. */
+  start(setting: Setting): void {
+    this.#setting = setting;
+    this.#ghost = setting.protocol.machine.ghost.init();
+    this.flights = [];
+    this.nowUs = 0;
+    this.cut.clear();
+    this.#broken.clear();
+    this.nodes = Array.from({ length: setting.nodes }, (_, id) => newNode(id));
+    for (const node of this.nodes) this.#boot(node, 1);
+  }
+
+  #boot(node: Node, inc: number, former?: unknown): void {
+    node.inc = inc;
+    node.timers.clear();
+    node.shown = new Map();
+    Object.assign(node, { up: true, reborn: false });
+    node.disk.lose();
+    const records = node.disk.records();
+    const boot = { incarnation: inc, records, ...(former !== undefined && { former }) };
+    const { machine } = this.protocol;
+    this.#watcher?.began(node, 'boot');
+    node.state = machine.init(this.#config(node), boot, this.nowUs, this.#effects(node));
+    this.#watcher?.ended(node);
+    this.write(node);
+  }
+
+  /** Delivers everything that is under way, but those, until nothing else is. */
+  settle(but: ReadonlySet<Flight> = new Set()): void {
+    for (let i = 0; i < 10_000; i++) {
+      const next = this.flights.find((flight) => !but.has(flight));
+      if (next === undefined) return;
+      this.arrive(this.take(next));
+    }
+  }
+
+  /** Lets time pass: timers go off in the order in which they are due, and what is sent arrives at once. */
+  run(untilUs: number): void {
+    const { runs = () => true, quietMessages } = this.protocol.script;
+    const before = new Set(this.flights);
+    for (;;) {
+      const due = this.nodes.flatMap((node) =>
+        [...node.timers].map(([timer, us]) => ({ node, timer, us })),
+      );
+      const [next] = due
+        .filter(({ timer, us }) => runs(timer) && us <= untilUs)
+        .toSorted((a, b) => a.us - b.us);
+      if (next === undefined) break;
+      this.fire(next.node, next.timer);
+      this.settle(before);
+    }
+    this.nowUs = untilUs;
+    const isQuiet = (line: string): boolean =>
+      quietMessages.includes(/^n\d+ -> \S+ {2}(\S+)/.exec(line)?.[1] ?? '');
+    this.lines = this.lines.filter((line) => !isQuiet(line));
+  }
+
+  /** It is down: what it is sent is lost. */
+  crash(node: Node): void {
+    this.#watcher?.crashed(node);
+    node.up = false;
+    node.timers.clear();
+    node.disk.lose();
+    this.flights = this.flights.filter(({ to }) => to !== nodeId(node.name));
+  }
+
+  /** What was appended goes to disk, unless that is slow; what waited for it leaves. */
+  write(node: Node): void {
+    if (node.slow || !node.disk.startSync()) return;
+    node.disk.finishSync();
+    this.step(node, { kind: 'durable', lsn: node.disk.durableLsn });
+    for (const leave of node.disk.release()) leave();
+  }
+
+  /** A new life; `keeping`: of the same process, which still has what it held (planted bugs look at it). */
+  restart(node: Node, keeping: boolean): void {
+    this.#boot(node, node.inc + 1, keeping ? node.state : undefined);
+  }
+
+  #config(node: Node): Config {
+    const { protocol, options, bugs, mode } = this.#setting;
+    return {
+      self: nodeId(node.name) as NodeId,
+      members: this.nodes.map((_, id) => id),
+      timing: timingOf(protocol),
+      options,
+      bugs,
+      seed: undefined,
+      ...(mode !== undefined && { mode }),
+    };
+  }
+
+  /** The node of that name. */
+  node(name: string | undefined): Node {
+    const node = this.nodes.find((n) => n.name === name);
+    if (node === undefined) throw new TypeError(`no such node: ${name}`);
+    return node;
+  }
+
+  /** Takes a message off the network. */
+  take(flight: Flight): Flight {
+    this.flights.splice(this.flights.indexOf(flight), 1);
+    return flight;
+  }
+
+  /** A message is lost. */
+  drop(flight: Flight): void {
+    this.take(flight);
+    this.#watcher?.dropped(flight);
+  }
+
+  /** It reaches its receiver, if that is up. */
+  arrive(flight: Flight): void {
+    const { from, to, message } = flight;
+    const node = this.node(nodeName(to));
+    if (node.up) this.step(node, { kind: 'message', from, message }, flight);
+    this.showChanges();
+  }
+
+  /** An armed timer goes off; the clock moves to it. */
+  fire(node: Node, timer: string): void {
+    const due = node.timers.get(timer);
+    if (due === undefined) throw new TypeError(`${node.name} has no timer ${timer}`);
+    node.timers.delete(timer);
+    this.nowUs = Math.max(this.nowUs, due);
+    this.step(node, { kind: 'timer', timer });
+  }
+
+  /** One input to one machine, and what comes of it. */
+  step(node: Node, input: Input<unknown, unknown>, flight?: Flight): void {
+    const { machine } = this.protocol;
+    this.#watcher?.began(node, input, flight);
+    machine.step(node.state, input, this.nowUs, this.#effects(node));
+    this.#watcher?.ended(node);
+    if (this.#reload) this.#saveAndLoad(node);
+    if (node.reborn && this.#setting.bearsAnew) this.#rebirth(node);
+    else this.write(node);
+  }
+
+  /** What is written and what waits for that comes first, as at a host. */
+  #rebirth(node: Node): void {
+    node.disk.syncAll();
+    for (const leave of node.disk.release()) leave();
+    this.#boot(node, node.inc + 1, node.state);
+  }
+
+  #saveAndLoad(node: Node): void {
+    const { machine } = this.protocol;
+    const bytes = machine.save(node.state);
+    node.state = machine.load(bytes, this.#config(node));
+    if (!sameBytes(machine.save(node.state), bytes)) throw new Error('save is not stable');
+    const ghost = machine.ghost.save(this.#ghost);
+    this.#ghost = machine.ghost.load(ghost);
+    if (!sameBytes(machine.ghost.save(this.#ghost), ghost))
+      throw new Error('the ghost is not saved as it is');
+  }
+
+  #print(node: Node, text: string): void {
+    this.lines.push(`${node.name} ${text}`);
+  }
+
+  #effects(node: Node): Effects<unknown, unknown> {
+    const { machine, script } = this.protocol;
+    const { disk } = node;
+    const after = (position: number, leave: () => void): void => {
+      if (disk.passes(position, leave)) leave();
+    };
+    return {
+      send: (to, message, position = disk.lsn) =>
+        after(position, () => this.#send(node, to, message)),
+      reply: (id, result, position = disk.lsn) =>
+        after(position, () => {
+          this.#watcher?.replied(node, id, result);
+          if (id > 0) this.#print(node, `answers ${id}: ${showResult(result)}`);
+        }),
+      append: (record) => disk.append(record),
+      checkpoint: (records) => disk.checkpoint(records),
+      reborn: () => {
+        if (!node.reborn) this.#print(node, 'asks to be reborn');
+        node.reborn = true;
+      },
+      setTimer: (id, inUs) => {
+        node.timers.set(id, this.nowUs + inUs);
+        if (!script.quietTimers.includes(id)) this.#print(node, `sets ${id} ${inUs / 1000}ms`);
+      },
+      cancelTimer: (id) => {
+        if (node.timers.delete(id)) this.#print(node, `clears ${id}`);
+      },
+      event: (event) => {
+        machine.ghost.on(this.#ghost, nodeId(node.name) as NodeId, event);
+        this.#watcher?.happened(node, event);
+        const text = script.event?.(event);
+        if (text !== undefined) this.#print(node, text);
+      },
+    };
+  }
+
+  /** The same message to several nodes, one after the other, is one line. */
+  #send(node: Node, to: NodeId, message: unknown): void {
+    if (this.cut.has(`${node.name}>${nodeName(to)}`)) return;
+    const from = { id: nodeId(node.name) as NodeId, inc: node.inc };
+    const before = this.flights.at(-1);
+    const flight: Flight = { id: String(++this.#sends), from, to, message };
+    this.flights.push(flight);
+    this.#watcher?.sent(flight);
+    const last = this.lines.at(-1);
+    if (before?.message === message && last?.startsWith(`${node.name} -> `))
+      this.lines[this.lines.length - 1] = last.replace(/ -> \S+/, `$&,${nodeName(to)}`);
+    else this.#print(node, `-> ${nodeName(to)}  ${this.protocol.show(message)}`);
+  }
+
+  /** A line for everything about a node that is not as it was shown last. */
+  showChanges(): void {
+    const { script } = this.protocol;
+    for (const node of this.nodes) {
+      const now = script.lines(node.state);
+      for (const [name, text] of now) {
+        const before = node.shown.get(name) ?? script.unseen;
+        if (before === text) continue;
+        this.#print(
+          node,
+          before === undefined ? `${name}: ${text}` : `${name}: ${before} => ${text}`,
+        );
+      }
+      node.shown = now;
+    }
+  }
+
+  /** A line for every invariant that breaks for the first time. */
+  showBroken(): void {
+    const world = {
+      nodes: this.nodes.filter((node) => node.up).map((node) => node.state),
+      messages: this.flights.map((flight) => flight.message),
+      ghost: this.#ghost,
+      atUs: this.nowUs,
+      trueUs: (_: NodeId, us: number) => us,
+    };
+    for (const [name, invariant] of Object.entries(this.protocol.machine.invariants)) {
+      const wrong = invariant(world);
+      if (wrong === undefined || this.#broken.has(name)) continue;
+      this.#broken.add(name);
+      this.#watcher?.broke(name, wrong);
+      this.lines.push(`!! ${name}: ${wrong}`);
+    }
+  }
+
+  /** A line for every node. */
+  show(key: string | undefined): void {
+    const { script } = this.protocol;
+    for (const node of this.nodes) this.#print(node, node.up ? stateOf(script, node, key) : 'down');
+  }
+}
+
+function stateOf(script: Protocol['script'], { state }: Node, key: string | undefined): string {
+  if (script.state !== undefined) return script.state(state, key);
+  const lines = [...script.lines(state)].filter(([name]) => key === undefined || name === key);
+  return lines.map(([name, text]) => `${name} ${text}`).join('; ') || 'nothing';
+}
+
+function newNode(id: NodeId): Node {
+  return {
+    name: nodeName(id),
+    inc: 0,
+    state: undefined,
+    timers: new Map(),
+    shown: new Map(),
+    up: true,
+    slow: false,
+    disk: new Disk(),
+    reborn: false,
+  };
+}

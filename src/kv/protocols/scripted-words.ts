@@ -1,0 +1,49 @@
+/** Commands of scripts that play the membership themselves: they install views and set leases. */
+import { nodeId } from '../../base/node-name.ts';
+import type { NodeId } from '../../base/operation.ts';
+import { type View, firstView } from './membership.ts';
+import { nextView } from './next-view.ts';
+import { micros } from './script/operation-words.ts';
+import type { ScriptWord } from './script/script-words.ts';
+import type { ScriptWorld } from './script/script-world.ts';
+import type { ScriptedCommand } from './scripted-membership.ts';
+
+export const SCRIPTED_WORDS = {
+  /** `view 2 n1,n2 [shadow n3] [at n1,n2]`: a view is installed at all nodes, or `at` these, or `at nobody`. */
+  view: (world, args) => {
+    const view = viewOf(world, args);
+    const at = args.indexOf('at');
+    const places = at < 0 ? world.nodes.map(({ name }) => name) : list(args[at + 1]);
+    for (const name of places) if (name !== 'nobody') order(world, name, { f: 'view', view });
+  },
+  /** `lease n1 none|50ms|forever`: a lease from now on. */
+  lease: (world, [name, time]) => {
+    const lasts = time === 'none' ? -world.nowUs : time === 'forever' ? Infinity : micros(time);
+    order(world, name, { f: 'lease', untilUs: world.nowUs + lasts });
+  },
+} satisfies Readonly<Record<string, ScriptWord>>;
+
+function order(world: ScriptWorld, name: string | undefined, command: ScriptedCommand): void {
+  world.step(world.node(name), { kind: 'admin', id: 0, command });
+}
+
+/** Views that each world has seen, by epoch: one that is named again is the same. */
+const known = new WeakMap<object, View[]>();
+
+function viewOf(world: ScriptWorld, args: readonly string[]): View {
+  const views = known.get(world.nodes) ?? [firstView(world.nodes.map((_, id) => id))];
+  known.set(world.nodes, views);
+  const epoch = Number(args[0]);
+  if (views.length < epoch) {
+    const refs = (text: string | undefined) =>
+      list(text).map((name) => ({ id: nodeId(name) as NodeId, inc: world.node(name).inc }));
+    const shadow = args.indexOf('shadow');
+    const shadows = shadow < 0 ? [] : refs(args[shadow + 1]);
+    views.push(nextView(views.at(-1) as View, refs(args[1]), shadows));
+  }
+  return views[epoch - 1] as View;
+}
+
+function list(text = ''): string[] {
+  return text.split(',');
+}

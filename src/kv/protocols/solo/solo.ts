@@ -1,0 +1,172 @@
+/**
+ * The smallest complete protocol, to begin one of your own from: the first node holds everything, and the
+ * others ask it. It never forgets an answer, so it is not for long runs.
+ */
+import { readWhole } from '../../codec/compound.ts';
+import { LATIN1, UINT, struct } from '../../codec/forms.ts';
+import { LINEARIZABLE } from '../../../base/mode.ts';
+import type { Bytes, Command, Key, Result } from '../../../base/operation.ts';
+import { evaluate } from '../evaluate.ts';
+import type { Config, Effects } from '../machine.ts';
+import { COMMAND, RESULT, VALUE, messagesOf } from '../message-codec.ts';
+import type { Protocol } from '../protocol.ts';
+import { loadPlain, savePlain } from '../saved-state.ts';
+import { showResult, showValue } from '../script/operation-words.ts';
+
+/** Request `id` of the life `life` of whoever asks. */
+interface Ask {
+  readonly kind: 'ASK';
+  readonly life: number;
+  readonly id: number;
+  readonly command: Command;
+}
+interface Told {
+  readonly kind: 'TOLD';
+  readonly life: number;
+  readonly id: number;
+  readonly result: Result;
+}
+type Message = Ask | Told;
+
+/** What a request did: with it on disk, a restart forgets neither the value nor the answer. */
+interface Record {
+  readonly who: string;
+  readonly key: Key;
+  readonly value: Bytes | null;
+  readonly result: Result;
+}
+
+const RECORD = struct<Record>({ who: LATIN1, key: LATIN1, value: VALUE, result: RESULT });
+
+interface Solo {
+  readonly config: Config;
+  readonly life: number;
+  readonly store: Map<Key, Bytes | null>;
+  readonly told: Map<string, Result>;
+  readonly open: Map<number, { readonly command: Command; readonly deadlineUs: number }>;
+}
+
+const HOLDER = 0;
+const AGAIN = 'again';
+const MAX_VALUE_BYTES = 8 * 1024 * 1024;
+
+/** Each request is carried out once, however often it arrives. */
+function serve(s: Solo, who: string, command: Command, out: Effects<Message, Record>): Result {
+  const { key } = command;
+  const value = s.store.get(key) ?? null;
+  if (command.f === 'get') return { type: 'value', value };
+  const before = s.told.get(who);
+  if (before !== undefined) return before;
+  const { next, result } = evaluate(command, value, MAX_VALUE_BYTES);
+  const record = { who, key, value: next === undefined ? value : next, result };
+  remember(s, record);
+  out.append(record);
+  return result;
+}
+
+function remember(s: Solo, { who, key, value, result }: Record): void {
+  s.store.set(key, value);
+  s.told.set(who, result);
+}
+
+function ask(s: Solo, out: Effects<Message, Record>): void {
+  for (const [id, { command }] of s.open)
+    out.send(HOLDER, { kind: 'ASK', life: s.life, id, command });
+}
+
+/** Sends again, and gives up what waited long enough. */
+function tick(s: Solo, nowUs: number, out: Effects<Message, Record>): void {
+  for (const [id, { command, deadlineUs }] of s.open) {
+    if (nowUs < deadlineUs) continue;
+    s.open.delete(id);
+    const code = command.f === 'get' ? 'EXPIRED' : 'UNKNOWN';
+    out.reply(id, { type: 'error', code, message: 'n1 did not answer in time' });
+  }
+  ask(s, out);
+  arm(s, nowUs, out);
+}
+
+function arm(s: Solo, nowUs: number, out: Effects<Message, Record>): void {
+  const dueUs = [...s.open.values()].map(({ deadlineUs }) => Math.max(1, deadlineUs - nowUs));
+  if (dueUs.length > 0)
+    out.setTimer(AGAIN, Math.min(s.config.timing['retransmitUs'] as number, ...dueUs));
+}
+
+export const solo: Protocol<Solo, Message, Record, never, null> = {
+  name: 'solo',
+  revision: 1,
+  about: 'n1 holds everything, and the others ask it: the smallest protocol, to learn from',
+  machine: {
+    init(config, { incarnation, records }) {
+      const s: Solo = {
+        config,
+        life: incarnation,
+        store: new Map(),
+        told: new Map(),
+        open: new Map(),
+      };
+      for (const record of records) remember(s, record);
+      return s;
+    },
+    step(s, input, nowUs, out) {
+      if (input.kind === 'timer') tick(s, nowUs, out);
+      else if (input.kind === 'gone') s.open.delete(input.id);
+      else if (input.kind === 'request') {
+        const { id, command, deadlineUs } = input;
+        // An answer waits until what it rests on is on disk: no word is needed for that.
+        if (s.config.self === HOLDER)
+          return out.reply(id, serve(s, `${HOLDER}/${s.life}/${id}`, command, out));
+        s.open.set(id, { command, deadlineUs });
+        out.send(HOLDER, { kind: 'ASK', life: s.life, id, command });
+        arm(s, nowUs, out);
+      } else if (input.kind === 'message' && input.message.kind === 'ASK') {
+        const { from, message } = input;
+        const { life, id, command } = message;
+        if (s.config.self !== HOLDER) return;
+        const result = serve(s, `${from.id}/${life}/${id}`, command, out);
+        out.send(from.id, { kind: 'TOLD', life, id, result });
+      } else if (input.kind === 'message' && input.message.kind === 'TOLD') {
+        const { life, id, result } = input.message;
+        if (life === s.life && s.open.delete(id)) out.reply(id, result);
+      }
+    },
+    save: savePlain,
+    load: loadPlain,
+    status: ({ config, life, store }) => ({
+      id: config.self,
+      incarnation: life,
+      state: 'serving',
+      role: config.self === HOLDER ? 'holder' : 'asker',
+      members: config.members.map((id) => ({ id, inc: id === config.self ? life : 0 })),
+      leader: HOLDER,
+      keys: { V: store.size, all: store.size },
+      counters: {},
+    }),
+    ghost: { init: () => null, on() {}, save: () => new Uint8Array(), load: () => null },
+    invariants: {},
+  },
+  messages: messagesOf<Message>({
+    ASK: { life: UINT, id: UINT, command: COMMAND },
+    TOLD: { life: UINT, id: UINT, result: RESULT },
+  }),
+  records: {
+    encode: (record, w) => RECORD.write(w, record),
+    decode: (r) => readWhole(r, RECORD.read),
+  },
+  timing: { retransmitUs: { us: 100_000, about: 'until n1 is asked again' } },
+  options: {},
+  operations: ['read', 'write', 'cas', 'add', 'getset', 'append', 'delete'],
+  modes: [LINEARIZABLE],
+  survives: { data: 'disk', clocks: 'free' },
+  converges: false,
+  hasLeader: true,
+  bugs: [],
+  show: (m) =>
+    m.kind === 'ASK' ? `ASK ${m.command.f} ${m.command.key}` : `TOLD ${showResult(m.result)}`,
+  peek: ({ store }, key) => ({ value: store.get(key) ?? null, ts: '0', state: 'V' }),
+  script: {
+    lines: ({ store }) => new Map([...store].map(([key, value]) => [key, showValue(value)])),
+    quietTimers: [AGAIN],
+    quietMessages: [],
+  },
+};

@@ -1,0 +1,97 @@
+/** Following a leader: its epoch, its history, its proposals (ZB-4, ZB-7, ZB-9, ZB-11, ZB-13). */
+import type { NodeId, NodeRef } from '../../../base/operation.ts';
+import { lastIndex, placeAt, positionOf } from '../rsm/log.ts';
+import { takeEntries } from '../rsm/member-log.ts';
+import { onPiece, whereItDiffers } from '../rsm/replication.ts';
+import type { Piece } from '../rsm/snapshots.ts';
+import { commitTo, install } from './log.ts';
+import { look } from './looking.ts';
+import type { Era, NewLeader, Propose, Session } from './messages.ts';
+import type { ZabState } from './state.ts';
+
+export function follow(s: ZabState, chief: NodeId): void {
+  s.follows++;
+  Object.assign(s, { role: 'following', chief, heardUs: s.nowUs, agreed: 0, arriving: null });
+  ask(s);
+}
+
+function ask(s: ZabState): void {
+  const { chief, promised, promiseLsn } = s;
+  if (chief !== null) s.out.send(chief, { kind: 'FOLLOW', ...sessionOf(s), promised }, promiseLsn);
+}
+
+function sessionOf({ incarnation, follows }: ZabState): Session {
+  return { life: incarnation, number: follows };
+}
+
+/** Each heartbeat: whoever is not heard is left; who may not have heard this node is asked again. */
+export function waitForLeader(s: ZabState): void {
+  if (s.nowUs - s.heardUs >= s.config.timing.electionUs) look(s);
+  else if (s.leader === null) ask(s);
+}
+
+/** False: it belongs to another time, or to nobody that this node follows. */
+function hears(s: ZabState, from: NodeRef, m: Session): boolean {
+  const { chief, role, incarnation, follows } = s;
+  if (role !== 'following' || chief !== from.id) return false;
+  if (m.life !== incarnation || m.number !== follows) return false;
+  s.heardUs = s.nowUs;
+  return true;
+}
+
+/** ZB-4: nobody is followed in an earlier epoch any more. */
+export function onEra(s: ZabState, from: NodeRef, m: Era): void {
+  const { epoch } = m;
+  if (!hears(s, from, m) || epoch < s.promised) return;
+  const { epoch: of } = s;
+  if (epoch > s.promised) {
+    Object.assign(s, { promised: epoch, promisedTo: { id: from.id, life: from.inc } });
+    s.promiseLsn = s.out.append({ kind: 'promised', epoch });
+    if (s.config.bugs.has('epoch-first')) takeEpoch(s, epoch);
+  }
+  // Two may have chosen one epoch: it is that of whom this node agreed to it for.
+  const counts = s.promisedTo?.id === from.id && s.promisedTo.life === from.inc;
+  const history = { of, last: placeAt(s, lastIndex(s)), counts };
+  const after = Math.max(s.promiseLsn, positionOf(s, lastIndex(s)));
+  s.out.send(from.id, { kind: 'EPOCHOK', ...sessionOf(s), epoch, ...history }, after);
+}
+
+function takeEpoch(s: ZabState, epoch: number): void {
+  s.epoch = epoch;
+  s.epochLsn = s.out.append({ kind: 'epoch', epoch });
+}
+
+/** ZB-7: the whole history is on disk here, and only now the epoch that it belongs to. */
+export function onNewLeader(s: ZabState, from: NodeRef, m: NewLeader): void {
+  const { epoch } = m;
+  if (!hears(s, from, m) || epoch !== s.promised) return;
+  if (s.epoch !== epoch) takeEpoch(s, epoch);
+  const after = s.config.bugs.has('ready-before-disk') ? 0 : s.epochLsn;
+  s.out.send(from.id, { kind: 'READY', ...sessionOf(s), epoch }, after);
+}
+
+/** ZB-11 (ZB-9, ZB-13). What the leader has is taken from where the histories part. */
+export function onPropose(s: ZabState, from: NodeRef, m: Propose): void {
+  const { epoch, before, round } = m;
+  if (!hears(s, from, m) || epoch !== s.promised) return;
+  const kind = m.kind === 'PROPOSE' ? 'ACK' : 'HEARD';
+  const say = (ok: boolean, index: number, after: number): void =>
+    s.out.send(from.id, { kind, ...sessionOf(s), epoch, ok, index, round }, after);
+  const differs = whereItDiffers(s, before);
+  if (differs !== undefined) return say(false, differs, 0);
+  const last = takeEntries(s, m);
+  s.agreed = Math.max(s.agreed, last);
+  if (m.up) {
+    s.leader = s.chief;
+    commitTo(s, Math.min(m.commit, s.agreed));
+    s.current ||= s.commit >= m.commit;
+  }
+  const isEarly = s.config.bugs.has('ready-before-disk') && !m.up;
+  say(true, last, isEarly ? 0 : positionOf(s, last));
+}
+
+export function onPieceOf(s: ZabState, from: NodeRef, m: Piece): void {
+  if (s.role !== 'following' || s.chief !== from.id || m.term !== s.promised) return;
+  s.heardUs = s.nowUs;
+  onPiece(s, from.id, m, install);
+}

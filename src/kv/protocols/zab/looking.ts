@@ -1,0 +1,113 @@
+/** Whoever has the longest history of the latest epoch shall lead (ZB-1, ZB-2, ZB-14, ZB-15). */
+import type { NodeId, NodeRef } from '../../../base/operation.ts';
+import { lastIndex, placeAt } from '../rsm/log.ts';
+import { membersAt } from '../rsm/member-log.ts';
+import { allOf, isMajority, isVoter } from '../rsm/members.ts';
+import type { Note, Vote } from './messages.ts';
+import type { ZabState } from './state.ts';
+
+export const HEARTBEAT = 'heartbeat';
+
+/** ZB-15: there is no leader, or none that is heard. */
+export function look(s: ZabState): void {
+  const { out, config } = s;
+  if (s.role === 'leading' && s.leader !== null && out.quiet !== true)
+    out.event({ type: 'steps down', detail: s.era });
+  Object.assign(s, {
+    role: 'looking',
+    leader: null,
+    chief: null,
+    arriving: null,
+    era: null,
+    chosen: false,
+    peers: new Map(),
+    rounds: [],
+    confirmations: [],
+  });
+  beginSearch(s, s.search + 1);
+  sendNotes(s);
+  out.setTimer(HEARTBEAT, config.timing.heartbeatUs);
+}
+
+function beginSearch(s: ZabState, search: number): void {
+  const { self } = s.config;
+  Object.assign(s, { search, vote: ownVote(s), votes: new Map([[self, self]]), agreedFor: 0 });
+}
+
+export function ownVote(s: ZabState): Vote {
+  return { epoch: s.epoch, last: placeAt(s, lastIndex(s)), id: s.config.self };
+}
+
+/** Does `a` speak for a better leader than `b`? */
+export function isBetter(s: ZabState, a: Vote, b: Vote): boolean {
+  if (s.config.bugs.has('worse-history-leads')) return a.id > b.id;
+  const order = [
+    a.epoch - b.epoch,
+    a.last.term - b.last.term,
+    a.last.index - b.last.index,
+    a.id - b.id,
+  ];
+  return (order.find((difference) => difference !== 0) ?? 0) > 0;
+}
+
+/** Whoever is removed by an entry that is not committed may be the only one who has it, and is still needed. */
+function hasVote(s: ZabState): boolean {
+  const { self } = s.config;
+  return isVoter(s.members, self) || isVoter(membersAt(s, s.commit), self);
+}
+
+/** To all that it knows of, and whom it votes for. Who has no vote belongs to no search, and only asks who leads. */
+function sendNotes(s: ZabState): void {
+  const { self, members } = s.config;
+  const note: Note = { kind: 'NOTE', search: hasVote(s) ? s.search : 0, vote: s.vote };
+  const all = new Set([...members, ...allOf(s.members), s.vote.id]);
+  for (const id of all) if (id !== self) s.out.send(id, note, 0);
+}
+
+/** ZB-1: everybody comes to vote for the best that anybody knows. */
+export function onNote(s: ZabState, { id }: NodeRef, m: Note): void {
+  if (s.chief === id && isNoLeader(s, m)) return look(s);
+  if (s.role !== 'looking') return name(s, id);
+  // Whoever is behind hears of it with the next heartbeat.
+  if (m.search < s.search || !hasVote(s)) return;
+  if (m.search > s.search) beginSearch(s, m.search);
+  s.votes.set(id, m.vote.id);
+  if (!isBetter(s, m.vote, s.vote)) return;
+  s.vote = m.vote;
+  s.votes.set(s.config.self, m.vote.id);
+  s.agreedFor = 0;
+  sendNotes(s);
+}
+
+/**
+ * Does whom it follows look for a leader itself? ZB-17: yes, if it has no vote any more. ZB-5: with a worse history it
+ * gives up as often as it is followed.
+ */
+function isNoLeader(s: ZabState, { search, vote }: Note): boolean {
+  return search === 0 || (s.leader === null && isBetter(s, { ...ownVote(s), id: -1 }, vote));
+}
+
+/** ZB-14: somebody comes late. Of a leader who is silent nothing is said, or two would send each other to the dead. */
+function name(s: ZabState, to: NodeId): void {
+  const { role, config, leader, heardUs, nowUs, out } = s;
+  const isHeard = leader !== null && nowUs - heardUs < config.timing.electionUs / 2;
+  if (role === 'leading') out.send(to, { kind: 'NAMED', leader: config.self }, 0);
+  else if (isHeard) out.send(to, { kind: 'NAMED', leader }, 0);
+}
+
+/** Somebody follows this node already, and waits. */
+export function onWanted(s: ZabState, id: NodeId): void {
+  const { self } = s.config;
+  if (!hasVote(s)) return;
+  if (s.vote.id !== self) Object.assign(s, { vote: ownVote(s), votes: new Map([[self, self]]) });
+  s.votes.set(id, self);
+}
+
+/** ZB-2: true when a majority has named the same node for two heartbeats. */
+export function hasAgreed(s: ZabState): boolean {
+  const isAgreed = hasVote(s) && isMajority(s.members, (id) => s.votes.get(id) === s.vote.id);
+  s.agreedFor = isAgreed ? s.agreedFor + 1 : 0;
+  if (s.agreedFor >= 2) return true;
+  sendNotes(s);
+  return false;
+}

@@ -1,0 +1,81 @@
+/** ZAB: the protocol of ZooKeeper. */
+import { nodeName } from '../../../base/node-name.ts';
+import type { Protocol } from '../protocol.ts';
+import type { MemberCommand } from '../rsm/changes.ts';
+import { showEntry } from '../rsm/entry-codec.ts';
+import type { LogGhost } from '../rsm/invariants.ts';
+import { ledFromStart } from '../rsm/led-model.ts';
+import {
+  COMPACT,
+  CONFIRMED,
+  LOCAL,
+  LOG_PROTOCOL,
+  LOG_QUIET,
+  linesOf,
+  newsOfLeaders,
+} from '../rsm/protocol.ts';
+import { ZAB_BUGS } from './bugs.ts';
+import { zabMachine } from './machine.ts';
+import { HEARTBEAT } from './looking.ts';
+import {
+  type ZabMessage,
+  type ZabRecord,
+  showZabMessage,
+  zabMessages,
+  zabRecords,
+} from './messages.ts';
+import type { ZabState } from './state.ts';
+import { ZAB_TIMING } from './timing.ts';
+
+export const zab: Protocol<ZabState, ZabMessage, ZabRecord, MemberCommand, LogGhost> = {
+  ...LOG_PROTOCOL,
+  name: 'zab',
+  revision: 1,
+  about: "ZooKeeper's: a leader whose history all take over before it serves (DSN 2011)",
+  machine: zabMachine,
+  messages: zabMessages,
+  records: zabRecords,
+  timing: ZAB_TIMING,
+  options: { compact: COMPACT },
+  modes: [
+    CONFIRMED,
+    {
+      name: 'sync',
+      promises: ['session-guarantees'],
+      about: "ZooKeeper's sync before each read: the leader answers, though it may lead no more",
+    },
+    { ...LOCAL, about: "ZooKeeper's reads: what a node has, which may be old" },
+  ],
+  survives: { data: 'disk', clocks: 'free' },
+  bugs: ZAB_BUGS,
+  show: showZabMessage,
+  ...newsOfLeaders('epoch', 'looking'),
+  script: {
+    lines: (s) =>
+      new Map([
+        ['role', roleOf(s)],
+        ['history', `of epoch ${s.epoch}`],
+        ...linesOf(s, 'log', 'committed', (entry) => `${entry.term} ${showEntry(entry)}`),
+      ]),
+    ...LOG_QUIET,
+  },
+  models: {
+    of(bounds) {
+      const nodes = Array.from({ length: bounds.nodes }, (_, node) => node);
+      const rounds = Array.from({ length: ELECTED_AFTER }, () => nodes).flat();
+      const turns = rounds.map((node) => [node, HEARTBEAT] as const);
+      return ledFromStart(zab, bounds, HEARTBEAT, {}, turns);
+    },
+  },
+};
+
+/** Heartbeats of all nodes after which there is a leader that serves. */
+const ELECTED_AFTER = 6;
+
+function roleOf({ role, leader, chief, era }: ZabState): string {
+  if (role === 'looking' || chief === null) {
+    if (role === 'looking') return 'looks for a leader';
+    return leader === null ? 'prepares to lead' : `leads epoch ${era ?? 0}`;
+  }
+  return `follows ${nodeName(chief)}${leader === null ? ', and has to catch up' : ''}`;
+}

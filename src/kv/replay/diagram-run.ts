@@ -1,0 +1,197 @@
+/**
+ * `hermes diagram`: a part of a trace as a message sequence diagram. By default it shows what matters most: the wrong
+ * key of an invalid run, or a single update of a valid one.
+ */
+import type { TraceEvent } from '../../base/trace-event.ts';
+import { UserError } from '../../base/user-error.ts';
+import { drawSvg } from '../../base/diagram/draw-svg.ts';
+import { drawText } from '../../base/diagram/draw-text.ts';
+import { expectWritable, writeWhole } from '../../history/write-whole.ts';
+import { loadProtocol } from '../protocols/protocols.ts';
+import { readRun } from '../../harness/runner/read-run.ts';
+import { clusterTrace, runTrace } from './read-trace.ts';
+
+export interface DiagramRequest {
+  /** As `locate` takes it. */
+  readonly run: string | undefined;
+  readonly store: string;
+  /** Instead of a run: a running cluster. */
+  readonly cluster?: string | undefined;
+  /** `k3`, or `3`. */
+  readonly key?: string | undefined;
+  /** Milliseconds since the run began. */
+  readonly from?: number | undefined;
+  readonly to?: number | undefined;
+  /** Messages about no key as well. */
+  readonly all?: boolean;
+  readonly rows?: number | undefined;
+  readonly svg?: string | undefined;
+}
+
+export interface Diagram {
+  readonly title: string;
+  readonly text: string;
+  readonly key: string | null;
+  readonly fromMs: number | null;
+  readonly toMs: number | null;
+  readonly svg: string | null;
+}
+
+/** The part of the trace that is drawn. */
+interface Stretch {
+  readonly key?: string;
+  readonly from?: number;
+  readonly to?: number;
+  /** One update alone: its timestamp, and the client's operation. */
+  readonly ts?: string;
+  readonly op?: number;
+  /** True: draws messages without a key too, except heartbeats: in protocols with a log none has a key. */
+  readonly logged?: true;
+}
+
+/** Time shown after the client's answer, for what the anomaly or update still causes, µs. */
+const AFTER_US = 200_000;
+/** Time shown before an anomaly, for what led to it, µs. */
+const BEFORE_US = 20_000;
+
+/** Throws a `UserError` where there is no trace. */
+export async function diagramRun(request: DiagramRequest): Promise<Diagram> {
+  const { all = false, rows, svg } = request;
+  await expectWritable(svg);
+  const { name, open, wrong, quiet } = await sourceOf(request);
+  const asked = askedFor(request);
+  const chosen = Object.keys(asked).length > 0 ? asked : (wrong ?? (await oneUpdate(await open())));
+  const events = await within(await open(), chosen, all ? [] : quiet, all);
+  if (events.length === 0)
+    throw new UserError(
+      'nothing was traced there.',
+      'Widen --from and --to (milliseconds since the run began), or leave out --key.',
+    );
+  const title = titleOf(name, chosen);
+  const options = {
+    ...chosen,
+    title,
+    ...((all || chosen.logged) && { keyless: true }),
+    ...(rows !== undefined && { rows }),
+  };
+  if (svg !== undefined) await writeWhole(svg, [drawSvg(events, options)]);
+  return {
+    title,
+    text: drawText(events, options),
+    key: chosen.key ?? null,
+    fromMs: chosen.from === undefined ? null : chosen.from / 1000,
+    toMs: chosen.to === undefined ? null : chosen.to / 1000,
+    svg: svg ?? null,
+  };
+}
+
+interface Source {
+  readonly name: string;
+  open(): Promise<AsyncGenerator<TraceEvent>>;
+  /** Where the run is known to be wrong. */
+  readonly wrong: Stretch | undefined;
+  /** Kinds of its messages that are heartbeats. */
+  readonly quiet: readonly string[];
+}
+
+async function sourceOf({ run, store, cluster }: DiagramRequest): Promise<Source> {
+  if (cluster !== undefined)
+    return {
+      name: `cluster ${cluster}`,
+      open: () => clusterTrace(cluster),
+      wrong: undefined,
+      quiet: [],
+    };
+  const { folder, plan, results } = await readRun(run, store);
+  const evidence = results?.evidence ?? [];
+  const times = evidence.map(({ time }) => time / 1000);
+  const key = evidence.find((event) => event.key !== undefined)?.key;
+  const span = { from: Math.min(...times) - BEFORE_US, to: Math.max(...times) + AFTER_US };
+  return {
+    name: `${plan.workload.name}, seed ${plan.seed}`,
+    open: () => runTrace(folder),
+    wrong: key === undefined ? undefined : { key: `k${key}`, ...span },
+    quiet: loadProtocol(plan.protocol)?.script.quietMessages ?? [],
+  };
+}
+
+function askedFor({ key, from, to }: DiagramRequest): Stretch {
+  return {
+    ...(key !== undefined && { key: /^\d+$/.test(key) ? `k${key}` : key }),
+    ...(from !== undefined && { from: from * 1000 }),
+    ...(to !== undefined && { to: to * 1000 }),
+  };
+}
+
+/** The first write that a client was told to have happened, from its first message to its last. */
+async function oneUpdate(events: AsyncGenerator<TraceEvent>): Promise<Stretch> {
+  const asked = new Map<string, { from: number; op: number; key: string; ts?: string }>();
+  let isLogged = true;
+  for await (const event of events) {
+    if (event.type === 'request' && event.client !== undefined && event.text.startsWith('write ')) {
+      const { node, key = '', text, at, op } = event;
+      asked.set(`${node} ${key} ${text.slice('write '.length)}`, { from: at, op, key });
+    } else if (event.type === 'state') {
+      const found = asked.get(`${event.node} ${event.key} ${event.value}`);
+      if (found !== undefined) found.ts ??= event.ts;
+    } else if (event.type === 'send') isLogged &&= event.key === undefined;
+    else if (event.type === 'reply' && event.outcome === 'ok') {
+      const found = [...asked.values()].find(({ op }) => op === event.op);
+      if (found === undefined) continue;
+      const { from, op, key } = found;
+      if (isLogged) return { from, op, key, to: event.at, logged: true };
+      if (found.ts !== undefined) return { ...found, to: event.at + AFTER_US };
+    }
+  }
+  return {};
+}
+
+/** Only what will be drawn is kept: a trace may be longer than the memory. */
+async function within(
+  events: AsyncGenerator<TraceEvent>,
+  stretch: Stretch,
+  quiet: readonly string[],
+  all: boolean,
+): Promise<TraceEvent[]> {
+  const { from = -Infinity, to = Infinity } = stretch;
+  const kept: TraceEvent[] = [];
+  let heartbeat: TraceEvent | undefined;
+  for await (const event of events) {
+    if (event.at > to) break;
+    if (event.at < from || event.type === 'input' || event.type === 'output') continue;
+    if (!isAbout(event, stretch)) continue;
+    const isMessage = 'id' in event;
+    if (!all && stretch.logged && isMessage && quiet.includes(event.kind)) {
+      heartbeat = event.type === 'receive' ? event : undefined;
+      continue;
+    }
+    if (!all && !stretch.logged && stretch.key !== undefined && isMessage && !('key' in event))
+      continue;
+    // A heartbeat is drawn if the node did something because of it.
+    if (heartbeat?.node === event.node && heartbeat.at === event.at && !isMessage)
+      kept.push(heartbeat);
+    heartbeat = undefined;
+    kept.push(event);
+  }
+  return kept;
+}
+
+/** True: the event belongs to that key, update and request, or names none. */
+function isAbout(event: TraceEvent, { key, ts, op }: Stretch): boolean {
+  if (key !== undefined && 'key' in event && event.key !== undefined && event.key !== key)
+    return false;
+  if (ts !== undefined && 'ts' in event && event.ts !== ts) return false;
+  return op === undefined || !('op' in event) || event.op === op;
+}
+
+function titleOf(name: string, { key, from, to, ts, op }: Stretch): string {
+  if (op !== undefined)
+    return `${name}: one write of ${[key, ...(ts === undefined ? [] : [ts])].join(', ')}`;
+  const ms = (us: number): string => (us / 1000).toFixed(3);
+  const stretch = [
+    key,
+    from === undefined ? undefined : `from ${ms(from)} ms`,
+    to === undefined ? undefined : `to ${ms(to)} ms`,
+  ].filter((part) => part !== undefined);
+  return [name, stretch.join(' ')].filter((part) => part !== '').join(': ');
+}

@@ -1,0 +1,226 @@
+/** The named traces of docs/protocol.md, step by step on the real machines: `hermes replay G3`. */
+import { globSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { nodeId, nodeName } from '../../base/node-name.ts';
+import type { NodeId, NodeName } from '../../base/operation.ts';
+import type { ShownEvent } from '../../base/trace-event.ts';
+import { UserError } from '../../base/user-error.ts';
+import { within } from '../../base/within.ts';
+import { type NamedScript, namedScripts, withoutBug } from '../protocols/script/named-scripts.ts';
+import { Script } from '../protocols/script/script.ts';
+import type { Flight, Node, ScriptWatcher } from '../protocols/script/script-world.ts';
+import type { Input, ProtocolEvent } from '../protocols/machine.ts';
+import type { Protocol } from '../protocols/protocol.ts';
+import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
+import { Tracer, messageText } from '../trace/tracer.ts';
+import { packageRoot } from '../../harness/runner/build-info.ts';
+import { ClientsJudge } from './clients-judge.ts';
+
+/** `published`: without the rule that the trace is about, as the protocol was published. */
+export type Rules = 'ours' | 'published';
+
+export interface NamedTrace {
+  readonly name: string;
+  /** The protocol whose machines took the steps. */
+  readonly protocol: string;
+  /** Other names of the trace: the finding and the planted bug that it shows. */
+  readonly also: readonly string[];
+  readonly rules: Rules;
+  /** What happens, in a sentence or two. */
+  readonly about: string;
+  /** `at` is the number of the step. */
+  readonly events: readonly ShownEvent[];
+  /** Invariants that broke, in order; none: nothing is wrong. */
+  readonly broken: readonly { readonly invariant: string; readonly message: string }[];
+}
+
+interface OwnedScript extends NamedScript {
+  readonly protocol: Protocol;
+}
+
+/** Folders that are not called like their protocol. */
+const FOLDERS: Readonly<Record<string, string>> = { paxos: 'multi-paxos' };
+
+let known: Promise<OwnedScript[]> | undefined;
+
+/** All scripts that have a name, protocol by protocol. They are read once. */
+function allScripts(): Promise<OwnedScript[]> {
+  known ??= readScripts();
+  return known;
+}
+
+async function readScripts(): Promise<OwnedScript[]> {
+  const folder = join(await packageRoot(), 'src', 'kv', 'protocols');
+  const scripts = PROTOCOL_NAMES.map(async (name) => {
+    const protocol = loadProtocol(name) as Protocol;
+    const files = globSync(`${FOLDERS[name] ?? name}/scripts/*.txt`, { cwd: folder });
+    const texts = await Promise.all(
+      files.toSorted().map((file) => readFile(join(folder, file), 'utf8')),
+    );
+    return texts.flatMap(namedScripts).map((script) => ({ ...script, protocol }));
+  });
+  return (await Promise.all(scripts)).flat();
+}
+
+/** The names that `namedTrace` knows, in alphabetical and numerical order. */
+export async function traceNames(): Promise<string[]> {
+  const names = new Set((await allScripts()).map(({ name }) => name));
+  const word = (name: string): string => name.replace(/\d.*/, '');
+  const number = (name: string): number => parseInt(name.replace(/^\D+/, ''));
+  return [...names].toSorted(
+    (a, b) => word(a).localeCompare(word(b), 'en') || number(a) - number(b),
+  );
+}
+
+/** True: it is the name of a trace, or of a finding or bug that one shows (`F1`, `M9`). */
+export async function isTraceName(name: string): Promise<boolean> {
+  return (await allScripts()).some((script) => goesBy(script, name));
+}
+
+function goesBy({ name, also }: NamedScript, asked: string): boolean {
+  return [name, ...also].some((known) => known.toLowerCase() === asked.toLowerCase());
+}
+
+/** Runs the trace. Throws a `UserError` for an unknown name. */
+export async function namedTrace(
+  name: string,
+  { rules }: { readonly rules: Rules },
+): Promise<NamedTrace> {
+  const scripts = (await allScripts()).filter((script) => goesBy(script, name));
+  const [first] = scripts;
+  if (first === undefined)
+    throw new UserError(
+      `There is no trace "${name}".`,
+      `Known: ${(await traceNames()).join(' ')}.`,
+    );
+  const ruled = rules === 'ours';
+  const written = scripts.find((s) => s.ruled === ruled);
+  const script = written ?? (ruled ? withoutBug(first) : first);
+  const recorder = new Recorder(first.protocol);
+  const runner = new Script(first.protocol, false, recorder);
+  const begin = script.commands.findIndex((line) => !line.startsWith('. '));
+  let before = 0;
+  for (const [i, command] of script.commands.entries()) {
+    if (i === begin) before = recorder.events.length;
+    try {
+      runner.run(command);
+    } catch (error) {
+      // With the rule, the steps of the counterexample cannot all happen: the trace ends at the first that cannot.
+      if (script === written || !(error instanceof TypeError)) throw error;
+      recorder.remark(`with the rule it ends here: ${error.message}`);
+      break;
+    }
+  }
+  const { also } = scripts.find((s) => s.also.length > 0) ?? first;
+  const { about } = script;
+  const { broken } = recorder;
+  const events = first.protocol.hasLeader ? storyOf(recorder.events, before) : recorder.events;
+  return { name: script.name, protocol: first.protocol.name, also, rules, about, events, broken };
+}
+
+/** A trace with at least this many events is drawn without the steps that prepare it; only who led is kept. */
+const STORY = 10;
+
+function storyOf(events: readonly ShownEvent[], before: number): readonly ShownEvent[] {
+  if (events.length - before < STORY) return events;
+  return events.filter(({ type }, i) => i >= before || type === 'role');
+}
+
+/** Turns what happens in a script into trace events. */
+class Recorder implements ScriptWatcher {
+  readonly events: ShownEvent[] = [];
+  readonly broken: { invariant: string; message: string }[] = [];
+  readonly #protocol: Protocol;
+  readonly #tracers = new Map<NodeName, Tracer>();
+  readonly #judge = new ClientsJudge();
+  #at = 0;
+  #last: NodeName = 'n1';
+  #notes: ShownEvent[] = [];
+
+  constructor(protocol: Protocol) {
+    this.#protocol = protocol;
+  }
+
+  began(node: Node, what: 'boot' | Input<unknown, unknown>, flight?: Flight): void {
+    const name = node.name as NodeName;
+    const at = ++this.#at;
+    this.#last = name;
+    const tracer = this.#tracer(name);
+    if (what === 'boot') {
+      if (node.inc > 1)
+        this.events.push({ type: 'restart', at, node: name, incarnation: node.inc });
+    } else if (what.kind === 'message' && flight !== undefined)
+      tracer.receive(at, flight.from.id, flight.message, flight.id);
+    else if (what.kind === 'timer') tracer.timer(at, what.timer);
+    else if (what.kind === 'request') {
+      tracer.request(at, what.id, what.command, `c${nodeId(name) as NodeId}`);
+      this.#judge.asked(what.id, what.command);
+    } else if (what.kind === 'admin') this.#admin(name, what.command as AdminCommand);
+  }
+
+  #admin(node: NodeName, command: AdminCommand): void {
+    if (command.f === 'lease')
+      this.events.push({ type: 'lease', at: this.#at, node, held: (command.untilUs ?? 0) > 0 });
+  }
+
+  #tracer(name: NodeName): Tracer {
+    const make = () => new Tracer(this.#protocol, name, (event) => this.events.push(event));
+    return within(this.#tracers, name, make);
+  }
+
+  sent(flight: Flight): void {
+    this.#tracer(this.#last).send(this.#at, flight.to, flight.message, flight.id);
+  }
+
+  replied(node: Node, id: number, result: Parameters<ScriptWatcher['replied']>[2]): void {
+    if (id <= 0) return;
+    const name = node.name as NodeName;
+    this.#tracer(name).reply(this.#at, id, result);
+    if (this.#judge.told(id, result)) return;
+    const message = `what c${nodeId(name) as NodeId} was told last fits into no order of the operations`;
+    this.broken.push({ invariant: 'linearizable', message });
+    this.#notes.push({ type: 'note', at: this.#at, node: name, text: `linearizable: ${message}` });
+  }
+
+  happened(node: Node, event: ProtocolEvent): void {
+    const name = node.name as NodeName;
+    this.#tracer(name).event(this.#at, event);
+    const { script } = this.#protocol;
+    const text = script.noted?.(event) === true ? script.event?.(event) : undefined;
+    if (text === undefined) return;
+    const key = event.key === undefined ? {} : { key: event.key };
+    this.#notes.push({ type: 'note', at: this.#at, node: name, ...key, text });
+  }
+
+  ended(node: Node): void {
+    this.#tracer(node.name as NodeName).end(this.#at, node.state);
+    this.events.push(...this.#notes.splice(0));
+  }
+
+  dropped({ from, to, message, id }: Flight): void {
+    const said = messageText(this.#protocol, message);
+    const [node, receiver] = [nodeName(from.id), nodeName(to)];
+    this.events.push({ type: 'drop', at: ++this.#at, node, to: receiver, id, ...said });
+  }
+
+  crashed(node: Node): void {
+    this.#last = node.name as NodeName;
+    this.events.push({ type: 'crash', at: ++this.#at, node: this.#last });
+  }
+
+  broke(invariant: string, message: string): void {
+    this.broken.push({ invariant, message });
+    this.remark(`${invariant}: ${message}`);
+  }
+
+  /** Adds a note at the node where something happened last. */
+  remark(text: string): void {
+    this.events.push({ type: 'note', at: this.#at, node: this.#last, text });
+  }
+}
+
+interface AdminCommand {
+  readonly f: string;
+  readonly untilUs?: number;
+}

@@ -1,0 +1,63 @@
+/** Runs that earlier versions recorded: they are replayed and shrunk as they were. */
+import { cpSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect, test } from 'vitest';
+import type { Value } from '../../base/operation.ts';
+import type { HistoryEvent } from '../../history/event.ts';
+import { testFolder } from '../../history/folder.case.ts';
+import { readHistory } from '../../history/read.ts';
+import type { Plan } from '../../harness/plan/plan.ts';
+import { replayRun } from './replay-run.ts';
+import { shrinkRun } from '../../cli/shrink/shrink-run.ts';
+
+const store = testFolder();
+const run = join(store, 'long-values');
+cpSync(fileURLToPath(new URL('recorded/long-values', import.meta.url)), run, { recursive: true });
+
+const never = new AbortController().signal;
+
+/** What was written, in order. */
+function written(events: readonly HistoryEvent[]): Value[] {
+  return events.flatMap(({ type, f, value }) => {
+    if (type !== 'invoke' || f === 'read' || f === 'add') return [];
+    return f === 'cas' ? [(value as readonly Value[])[1] as Value] : [value];
+  });
+}
+
+test('a plan of the time before short values makes the values that it made', async () => {
+  const { result, before } = await replayRun(
+    { run, store, system: undefined },
+    {
+      keep: 'never',
+      allowMissingFaults: true,
+      check: { timeLimitS: undefined, memoryMb: undefined },
+      interrupt: never,
+      abort: never,
+    },
+    {},
+  );
+  expect([before, result.verdict.valid]).toEqual([false, false]);
+  const recorded = written((await readHistory(join(run, 'history.jsonl'))).history.events);
+  const again = written(result.history.events);
+  expect(recorded.length).toBeGreaterThan(20);
+  expect(again.slice(0, 20)).toEqual(recorded.slice(0, 20));
+  expect(again[0]).toBe(2 ** 24);
+}, 60_000);
+
+test('and shrinks', async () => {
+  const { before, after, files } = await shrinkRun({
+    run,
+    store,
+    system: undefined,
+    tries: 1,
+    timeLimitS: 60,
+    note: () => undefined,
+    interrupt: never,
+    abort: never,
+  });
+  expect(before.operations).toBe(80);
+  expect(after.operations).toBeLessThan(10);
+  const plan = JSON.parse(readFileSync(files['plan'] ?? '', 'utf8')) as Plan;
+  expect(plan.workload).not.toHaveProperty('shortValues');
+}, 60_000);

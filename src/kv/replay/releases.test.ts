@@ -1,0 +1,79 @@
+/**
+ * Replays one traced run per release, recorded by that release. The trace of 953d43a is reduced to the boot, input and
+ * output records of its first 6.2 s.
+ */
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { extract } from 'tar';
+import { expect, test } from 'vitest';
+import { testFolder } from '../../history/folder.case.ts';
+import { fuzzRun } from '../../harness/runner/fuzz-run.ts';
+import { prepareTest } from '../../harness/plan/test-setup.ts';
+import { replayTrace } from './replay-trace.ts';
+
+const store = testFolder();
+const DEV = fileURLToPath(new URL('../../../bin/dev.js', import.meta.url));
+
+async function unpack(release: string): Promise<string> {
+  const cwd = join(store, release);
+  mkdirSync(cwd, { recursive: true });
+  const file = fileURLToPath(new URL(`recorded/${release}.tar.gz`, import.meta.url));
+  await extract({ file, cwd });
+  return cwd;
+}
+
+function replay(...args: string[]): { status: number | null; stdout: string } {
+  const command = [DEV, 'replay', ...args, '--store', store];
+  return spawnSync(process.execPath, command, { encoding: 'utf8' });
+}
+
+function rewrite(file: string, from: string | RegExp, to: string): void {
+  writeFileSync(file, readFileSync(file, 'utf8').replaceAll(from, to));
+}
+
+test('a trace of 055db73 replays without a deviation', async () => {
+  expect(await replayTrace(await unpack('055db73'), store)).toMatchObject({
+    valid: true,
+    steps: 1128,
+  });
+});
+
+test('a trace of 953d43a deviates in one step, under older rules', async () => {
+  // There n2 proposes a view without having just heard from one of its full members, which could lose data.
+  const run = await unpack('953d43a');
+  expect(await replayTrace(run, store)).toMatchObject({
+    valid: 'unknown',
+    steps: 4186,
+    deviations: [{ node: 'n2', step: 1452, revision: { recorded: 0 } }],
+  });
+  const { status, stdout } = replay(run, '--trace');
+  expect(stdout).toContain('recorded under older rules');
+  expect(status).toBe(2);
+}, 60_000);
+
+test('the same deviation under the current revision is invalid', async () => {
+  const run = await unpack('953d43a');
+  const { deviations } = await replayTrace(run, store);
+  const current = `"type":"boot","revision":${deviations[0]?.revision?.current}`;
+  rewrite(join(run, 'trace.jsonl'), '"type":"boot"', current);
+  expect(await replayTrace(run, store)).toMatchObject({ valid: false });
+});
+
+test('a simulated run of another version that takes another course is unknown', async () => {
+  const setup = await prepareTest({ runtime: 'sim', nodes: 3, ops: 20, nemesis: ['none'] });
+  const never = new AbortController().signal;
+  const check = { timeLimitS: undefined, memoryMb: undefined };
+  const { folder, results } = await fuzzRun(
+    setup,
+    1,
+    { store, keep: 'never', allowMissingFaults: true, check, interrupt: never, abort: never },
+    {},
+  );
+  rewrite(folder.results, results.traceHash as string, '0'.repeat(16));
+  rewrite(folder.plan, /"version": "[^"]*"/g, '"version": "0.0.1"');
+  const { status, stdout } = replay(folder.dir);
+  expect(stdout).toContain('another version');
+  expect(status).toBe(2);
+}, 60_000);

@@ -1,0 +1,145 @@
+/**
+ * The scenario files of nwtnni/paxos: a list of steps, one after the other, for a chat room on several servers. They
+ * become a plan like that of any run: each message is an element that is appended to one list, and a crash is a kill
+ * that lasts until the server is started again.
+ */
+import { readFile } from 'node:fs/promises';
+import { nodeName } from '../../base/node-name.ts';
+import { UserError } from '../../base/user-error.ts';
+import type { PlannedOperation } from '../../harness/clients/crew.ts';
+import type { Fault } from '../../harness/nemesis/fault.ts';
+import type { HistoryEvent } from '../../history/event.ts';
+import { encodingOf, recoder } from '../../history/encodings.ts';
+import { makePlan } from '../../harness/plan/make-plan.ts';
+import type { Plan } from '../../harness/plan/plan.ts';
+import type { TestSetup } from '../../harness/plan/test-setup.ts';
+
+/** Time between two steps that do not say how long they take, ns. */
+const STEP_NS = 1e6;
+
+const TYPES = ['Start', 'Connect', 'Disconnect', 'Put', 'Get', 'Crash', 'Sleep'] as const;
+
+interface ScenarioStep {
+  readonly type: (typeof TYPES)[number];
+  readonly id: number;
+  readonly count: number;
+  readonly ms: number;
+  readonly message: string;
+}
+
+export interface Scenario {
+  readonly nodes: number;
+  /** Message n is at place n - 1. */
+  readonly messages: readonly string[];
+  readonly operations: readonly PlannedOperation[];
+  readonly faults: readonly Fault[];
+  readonly lastsNs: number;
+}
+
+/** Undefined: the file is no scenario. Throws a `UserError` for a scenario with an unknown step. */
+export async function readScenario(path: string): Promise<Scenario | undefined> {
+  if (!/\.json$/i.test(path)) return undefined;
+  const bytes = await readFile(path).catch(() => undefined);
+  if (bytes === undefined) return undefined;
+  const encoding = encodingOf(bytes, false);
+  const text = (encoding === undefined ? bytes : recoder(encoding)(bytes, true)).toString('utf8');
+  let steps: unknown;
+  try {
+    steps = JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+  const isOne = Array.isArray(steps) && steps.length > 0 && steps.every(isStep);
+  return isOne ? scenarioOf((steps as Partial<ScenarioStep>[]).map(complete)) : undefined;
+}
+
+function isStep(step: unknown): boolean {
+  return typeof (step as Partial<ScenarioStep> | null)?.type === 'string';
+}
+
+/** Throws a `UserError` on what is missing. */
+function complete(step: Partial<ScenarioStep>, at: number): ScenarioStep {
+  const { type, id = 0, count = 0, ms = 0, message = '' } = step;
+  const needs = type === 'Start' ? ['id', 'count'] : type === 'Sleep' ? ['ms'] : ['id'];
+  const [odd] = needs.filter((name) => {
+    const value = step[name as 'id'];
+    return !Number.isSafeInteger(value) || (value as number) < 0;
+  });
+  const known = TYPES.includes(type as ScenarioStep['type']);
+  const isWhole = type !== 'Put' || typeof message === 'string';
+  if (known && odd === undefined && isWhole)
+    return { type: type as ScenarioStep['type'], id, count, ms, message };
+  const wrong = known
+    ? `has no ${odd === undefined ? 'text as its message' : `whole number as its ${odd}`}`
+    : `is a "${String(type)}"`;
+  throw new UserError(`step ${at + 1} of the scenario ${wrong}.`, `Steps: ${TYPES.join(', ')}.`);
+}
+
+function scenarioOf(steps: readonly ScenarioStep[]): Scenario {
+  const nodes = Math.max(1, ...steps.map(({ id, count }) => Math.max(id + 1, count)));
+  const messages: string[] = [];
+  const operations: PlannedOperation[] = [];
+  /** Servers that are down, and since when, ns. At the beginning all are down. */
+  const down = new Map(Array.from({ length: nodes }, (_, id) => [id, 0]));
+  const faults: Fault[] = [];
+  const start = (id: number, atNs: number): void => {
+    const sinceNs = down.get(id);
+    down.delete(id);
+    if (sinceNs !== undefined && atNs > sinceNs)
+      faults.push(killOf(faults.length + 1, id, sinceNs, atNs));
+  };
+  let atNs = 0;
+  for (const { type, id, ms, message } of steps) {
+    if (type === 'Start') start(id, atNs);
+    else if (type === 'Crash') down.set(id, down.get(id) ?? atNs);
+    else if (type === 'Get') operations.push({ client: id, atNs, f: 'read', key: 0, value: null });
+    else if (type === 'Put')
+      operations.push({ client: id, atNs, f: 'append', key: 0, value: messages.push(message) });
+    // Servers that are started together have nothing to wait for.
+    atNs += type === 'Sleep' ? ms * 1e6 : type === 'Start' && operations.length === 0 ? 0 : STEP_NS;
+  }
+  for (const id of [...down.keys()]) start(id, atNs);
+  return { nodes, messages, operations, faults, lastsNs: atNs };
+}
+
+function killOf(id: number, node: number, atNs: number, toNs: number): Fault {
+  const struck = { nodes: [nodeName(node)], links: [], params: {} };
+  return { id, kind: 'kill', shape: 'one', atNs, forNs: toNs - atNs, ...struck };
+}
+
+/** The plan that takes exactly these steps. */
+export function planOf({ nodes, operations, faults, lastsNs }: Scenario, setup: TestSetup): Plan {
+  const plan = makePlan({ ...setup.request, nodes, concurrency: '1n', keys: 1 }, 1, setup.context);
+  const { timeLimitMs } = plan;
+  return {
+    ...plan,
+    ops: operations.length,
+    operations,
+    faults,
+    nemesis: [],
+    timeLimitMs: timeLimitMs + Math.ceil(lastsNs / 1e6),
+  };
+}
+
+/** What a `Get` saw, as messages of the file. */
+export interface Seen {
+  readonly node: string;
+  readonly atMs: number;
+  readonly messages: readonly string[];
+}
+
+export function seenIn(
+  { messages, operations }: Scenario,
+  events: readonly HistoryEvent[],
+): readonly Seen[] {
+  const reads = events.filter(({ f }) => f === 'read');
+  const gets = operations.filter(({ f }) => f === 'read').length;
+  // The reads after these are the last ones, of every key on every node.
+  const asked = new Set(reads.filter(({ type }) => type === 'invoke').slice(0, gets));
+  return [...asked].flatMap((invoke) => {
+    const answer = reads.find((e) => e.process === invoke.process && e.index > invoke.index);
+    if (answer?.type !== 'ok') return [];
+    const seen = (answer.value as readonly number[]).map((element) => messages[element - 1] ?? '');
+    return [{ node: answer.node ?? '', atMs: Math.round(answer.time / 1e6), messages: seen }];
+  });
+}

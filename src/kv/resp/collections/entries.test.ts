@@ -1,0 +1,51 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import type { Bytes } from '../../../base/operation.ts';
+import { kindOf } from '../../codec/value-kind.ts';
+import { Entries } from './entries.ts';
+
+const entry = fc
+  .tuple(fc.constantFrom(0, 1, 2, 254, 255, 256, 5000), fc.constantFrom(0, 1, 255))
+  .map(([length, byte]) => new Uint8Array(length).fill(byte));
+
+const splice = fc.record({
+  place: fc.nat(),
+  removed: fc.nat(3),
+  added: fc.array(entry, { maxLength: 4 }),
+  isStored: fc.boolean(),
+});
+
+const hex = (bytes: Bytes): string => Buffer.from(bytes).toString('hex');
+
+test('entries do what an array does, and never change a value that was handed out', () => {
+  const property = fc.property(fc.array(splice, { maxLength: 40, size: 'max' }), (splices) => {
+    let entries = new Entries('list', null);
+    const twin: Bytes[] = [];
+    const stored: [Bytes, string][] = [];
+    for (const { place, removed, added, isStored } of splices) {
+      const index = place % (twin.length + 1);
+      entries.splice(index, twin.splice(index, removed, ...added).length, added);
+      const all = twin.map(hex);
+      expect(entries.slice().map(hex)).toEqual(all);
+      expect(twin.map((_, i) => hex(entries.at(i)))).toEqual(all);
+      for (const each of added) expect(entries.indexOf(each)).toBe(all.indexOf(hex(each)));
+      if (!isStored || !entries.changed) continue;
+      const value = entries.value();
+      expect(value && [kindOf(value), value.length]).toEqual(
+        twin.length === 0 ? null : ['list', entries.size],
+      );
+      if (value !== null) stored.push([value, hex(value)]);
+      entries = new Entries('list', value);
+    }
+    for (const [value, asItWas] of stored) expect(hex(value)).toBe(asItWas);
+  });
+  fc.assert(property, { seed: 1 });
+});
+
+test('the bytes of a collection are stored by replicas: they stay as they are', () => {
+  const entries = new Entries('hash', null);
+  entries.splice(0, 0, [Buffer.from('f'), Buffer.alloc(255, 1)]);
+  expect(hex(entries.value() as Bytes)).toBe(
+    `f83db109e25e871ccb70059a47eea30202000000016601ffff000000${'01'.repeat(255)}ff000000ff`,
+  );
+});

@@ -1,0 +1,150 @@
+/**
+ * A collection as a row of byte strings, read and changed in the bytes of its value: nothing is decoded, so that work at
+ * either end costs the same however long it is.
+ *
+ * The value: its kind, the number of entries (u32), and each entry between two copies of its length. A length is one
+ * byte; from 255 on it is that byte, with a u32 between it and the entry.
+ */
+import { readU32, writeU32 } from '../../../base/bytes.ts';
+import { allocate } from '../../../base/memory.ts';
+import type { Bytes } from '../../../base/operation.ts';
+import { KIND_BYTES, type Kind, writeKind } from '../../codec/value-kind.ts';
+
+const HEAD_BYTES = KIND_BYTES + 4;
+const LONG = 255;
+/** Free bytes at each end of a copy, beside a 64th of its size. */
+const SPARE_BYTES = 16;
+
+/** The most bytes that an entry takes beside its own. */
+export const ENTRY_BYTES = 10;
+
+export class Entries {
+  readonly kind: Kind;
+  count: number;
+  /** True: `#bytes` is a copy of its own. The value that it was made from is never changed. */
+  changed = false;
+  #bytes: Uint8Array;
+  #start = HEAD_BYTES;
+  #end: number;
+
+  /** `value` is of this kind, or absent. */
+  constructor(kind: Kind, value: Bytes | null) {
+    this.kind = kind;
+    this.#bytes = value ?? allocate(HEAD_BYTES);
+    this.#end = this.#bytes.length;
+    this.count = readU32(this.#bytes, KIND_BYTES);
+  }
+
+  /** The length of its value. */
+  get size(): number {
+    return HEAD_BYTES + this.#end - this.#start;
+  }
+
+  /** The value after a change; null: it is empty, and so its key is gone. */
+  value(): Bytes | null {
+    if (this.count === 0) return null;
+    const at = this.#start - HEAD_BYTES;
+    writeKind(this.#bytes, at, this.kind);
+    writeU32(this.#bytes, at + KIND_BYTES, this.count);
+    return this.#bytes.subarray(at, this.#end);
+  }
+
+  /** Entries `from … to)` as views, which hold until the next change. */
+  slice(from = 0, to = this.count): Bytes[] {
+    const found: Bytes[] = [];
+    for (let at = this.#offset(from); found.length < to - from; at = this.#after(at))
+      found.push(this.#entry(at));
+    return found;
+  }
+
+  at(index: number): Bytes {
+    return this.#entry(this.#offset(index));
+  }
+
+  /** The index of this entry, among every `step`th; −1: none. */
+  indexOf(wanted: Bytes, step = 1): number {
+    const bytes = this.#bytes;
+    const first = wanted.length < LONG ? 1 : 5;
+    for (let index = 0, at = this.#start; index < this.count; index++, at = this.#after(at)) {
+      if (index % step !== 0 || this.#length(at) !== wanted.length) continue;
+      // From the end: names mostly begin alike.
+      let i = wanted.length - 1;
+      while (i >= 0 && bytes[at + first + i] === wanted[i]) i--;
+      if (i < 0) return index;
+    }
+    return -1;
+  }
+
+  /** Puts `added` in the place of so many entries from `index` on. The shorter side moves. */
+  splice(index: number, removed: number, added: readonly Bytes[] = []): void {
+    if (removed === 0 && added.length === 0) return;
+    const before = this.#offset(index) - this.#start;
+    const behind = this.#end - this.#offset(index + removed);
+    const needed = added.reduce((sum, { length }) => sum + spaceFor(length), 0);
+    const growth = before + needed + behind - (this.#end - this.#start);
+    const free = before < behind ? this.#start - HEAD_BYTES : this.#bytes.length - this.#end;
+    if (!this.changed || growth > free) this.#copy(Math.max(0, growth));
+    const [start, end] = [this.#start, this.#end];
+    if (before < behind) this.#bytes.copyWithin((this.#start -= growth), start, start + before);
+    else this.#bytes.copyWithin((this.#end += growth) - behind, end - behind, end);
+    let at = this.#start + before;
+    for (const entry of added) at = this.#put(at, entry);
+    this.count += added.length - removed;
+  }
+
+  #copy(growth: number): void {
+    const used = this.#bytes.subarray(this.#start, this.#end);
+    const spare = growth + SPARE_BYTES + (used.length >> 6);
+    this.#start = HEAD_BYTES + spare;
+    this.#end = this.#start + used.length;
+    this.#bytes = allocate(this.#end + spare);
+    this.#bytes.set(used, this.#start);
+    this.changed = true;
+  }
+
+  /** Writes an entry, and returns its end. */
+  #put(at: number, entry: Bytes): number {
+    const bytes = this.#bytes;
+    const end = at + spaceFor(entry.length);
+    bytes[at] = bytes[end - 1] = Math.min(entry.length, LONG);
+    if (entry.length >= LONG) {
+      writeU32(bytes, at + 1, entry.length);
+      writeU32(bytes, end - 5, entry.length);
+    }
+    bytes.set(entry, at + (entry.length < LONG ? 1 : 5));
+    return end;
+  }
+
+  /** Where an entry begins, sought from the nearer end. */
+  #offset(index: number): number {
+    const isEarly = index <= this.count / 2;
+    let at = isEarly ? this.#start : this.#end;
+    if (isEarly) for (let i = 0; i < index; i++) at = this.#after(at);
+    else for (let i = this.count; i > index; i--) at = this.#before(at);
+    return at;
+  }
+
+  #entry(at: number): Bytes {
+    const length = this.#length(at);
+    const start = at + (length < LONG ? 1 : 5);
+    return this.#bytes.subarray(start, start + length);
+  }
+
+  #length(at: number): number {
+    const short = this.#bytes[at] as number;
+    return short < LONG ? short : readU32(this.#bytes, at + 1);
+  }
+
+  #after(at: number): number {
+    return at + spaceFor(this.#length(at));
+  }
+
+  #before(at: number): number {
+    const short = this.#bytes[at - 1] as number;
+    return at - spaceFor(short < LONG ? short : readU32(this.#bytes, at - 5));
+  }
+}
+
+function spaceFor(length: number): number {
+  return length + (length < LONG ? 2 : ENTRY_BYTES);
+}

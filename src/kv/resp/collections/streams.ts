@@ -1,0 +1,111 @@
+/** Streams: an entry for each item, with the two numbers of its ID, then its fields and values. IDs only grow. */
+import { Reader, Writer } from '../../../base/bytes.ts';
+import { latin1Bytes } from '../../../base/encodings.ts';
+import { firstWhere } from '../../../base/first-where.ts';
+import type { Bytes } from '../../../base/operation.ts';
+import type { Reply } from '../../../harness/wire/resp.ts';
+import {
+  type Actions,
+  array,
+  bulk,
+  counting,
+  integerOf,
+  NIL,
+  Refusal,
+  wordOf,
+  wrongArguments,
+} from './action.ts';
+
+type Id = readonly [ms: number, sequence: number];
+
+export const STREAMS: Actions = {
+  xadd: {
+    arity: -5,
+    does: 'adds',
+    summary: 'Adds an item to a stream; with the ID * it gets the next one.',
+    run(stream, [asked, ...fields], { nowMs }) {
+      const word = wordOf(asked);
+      if (/^(nomkstream|maxlen|minid)$/.test(word)) throw new Refusal('XADD has no options here');
+      const last: Id = stream.count === 0 ? [0, 0] : idOf(stream.at(stream.count - 1));
+      const id = newId(word, last, nowMs);
+      if (fields.length % 2 !== 0) throw wrongArguments('xadd');
+      check(id, last);
+      const item = new Writer(64);
+      for (const number of id) item.uint(number);
+      for (const field of fields) item.bytes(field);
+      stream.splice(stream.count, 0, [item.view()]);
+      return told(id);
+    },
+  },
+  xlen: counting('Counts the items of a stream.'),
+  xrange: {
+    arity: -4,
+    does: 'reads',
+    summary: 'Answers the items of a stream between two IDs, or - and +; at most COUNT.',
+    run(stream, [start, end, ...options]) {
+      const [low, high] = [bound(wordOf(start), 0), bound(wordOf(end), Infinity)];
+      const most = mostOf(options);
+      if (most <= 0 && stream.count > 0) return NIL;
+      const id = (index: number): Id => idOf(stream.at(index));
+      const from = firstWhere(stream.count, (index) => !isBefore(id(index), low));
+      const to = firstWhere(stream.count, (index) => isBefore(high, id(index)));
+      return { type: 'array', items: stream.slice(from, Math.min(to, from + most)).map(itemOf) };
+    },
+  },
+};
+
+/** `*`: now, unless the clock is behind the last item. `MS-*`: the next of that millisecond. */
+function newId(word: string, last: Id, nowMs: number): Id {
+  if (!/^(\d+-)?\*$/.test(word)) return parseId(word, 0);
+  const ms = word === '*' ? Math.max(nowMs, last[0]) : parseInt(word, 10);
+  return [ms, ms === last[0] ? last[1] + 1 : 0];
+}
+
+function check(id: Id, last: Id): void {
+  if (!id.every(Number.isSafeInteger)) throw new Refusal('the numbers of an ID end at 2^53 here');
+  if (!isBefore([0, 0], id)) throw new Refusal('The ID specified in XADD must be greater than 0-0');
+  if (!isBefore(last, id))
+    throw new Refusal(
+      'The ID specified in XADD is equal or smaller than the target stream top item',
+    );
+}
+
+/** An end of a range. `sequence` is that of an ID without one: 0 at the start. Behind `(` the ID itself is left out. */
+function bound(word: string, sequence: number): Id {
+  if (word === '-' || word === '+') return word === '-' ? [0, 0] : [Infinity, 0];
+  if (!word.startsWith('(')) return parseId(word, sequence);
+  const [ms, within] = parseId(word.slice(1), sequence);
+  return [ms, within + (sequence === 0 ? 1 : -1)];
+}
+
+function parseId(word: string, sequence: number): Id {
+  const [, ms, within = sequence] = /^(\d+)(?:-(\d+))?$/.exec(word) ?? [];
+  if (ms === undefined) throw new Refusal('Invalid stream ID specified as stream command argument');
+  return [Number(ms), Number(within)];
+}
+
+function mostOf(options: readonly Bytes[]): number {
+  if (options.length === 0) return Infinity;
+  if (options.length !== 2 || wordOf(options[0]) !== 'count') throw new Refusal('syntax error');
+  return Number(integerOf(options[1]));
+}
+
+function isBefore(a: Id, b: Id): boolean {
+  return a[0] === b[0] ? a[1] < b[1] : a[0] < b[0];
+}
+
+function idOf(entry: Bytes, r = new Reader(entry)): Id {
+  return [r.uint(), r.uint()];
+}
+
+function itemOf(entry: Bytes): Reply {
+  const r = new Reader(entry);
+  const id = idOf(entry, r);
+  const fields: Bytes[] = [];
+  while (r.at < r.end && !r.failed) fields.push(r.bytes());
+  return { type: 'array', items: [told(id), array(fields)] };
+}
+
+function told(id: Id): Reply {
+  return bulk(latin1Bytes(id.join('-')));
+}

@@ -1,0 +1,208 @@
+/**
+ * The server's side of the commands: which commands a request means for the machine, and how their results are written.
+ * Requests on several keys are split into one command for each key; each is atomic, but not all together.
+ */
+import { latin1Text } from '../../base/encodings.ts';
+import { int64Of } from '../../base/int64.ts';
+import { keep } from '../../base/memory.ts';
+import type { Command, Key } from '../../base/operation.ts';
+import { isCollection, MARKED_STRING } from '../codec/value-kind.ts';
+import { COLLECTION_COMMANDS } from './collections/collections.ts';
+import { unknownCommand } from './resp-absent.ts';
+import {
+  asAllDone,
+  asCollection,
+  asDone,
+  asFlag,
+  asInteger,
+  asLength,
+  asNoExpiry,
+  asPart,
+  asPresent,
+  asString,
+  asStrings,
+  asSum,
+  asType,
+  type WriteResult,
+  type WriteResults,
+} from './resp-results.ts';
+import { MAX_BULK_BYTES } from '../../harness/wire/resp.ts';
+import { setOptions } from './resp-set.ts';
+import { COMMANDS, TRANSACTION_WORDS } from './resp-table.ts';
+
+export type Asked =
+  | { readonly kind: 'one'; readonly command: Command; readonly write: WriteResult }
+  | { readonly kind: 'many'; readonly commands: readonly Command[]; readonly write: WriteResults }
+  /** A change of a collection. `args` are those behind the key; `packEdit` copies them. */
+  | {
+      readonly kind: 'edit';
+      readonly name: string;
+      readonly key: Key;
+      readonly args: readonly Uint8Array[];
+    }
+  /** The host answers: `name` in lower case, arguments without it. */
+  | { readonly kind: 'host'; readonly name: string; readonly args: readonly Uint8Array[] }
+  /** Refused; the text begins with its prefix. */
+  | { readonly kind: 'error'; readonly message: string };
+
+type Interpret = (args: readonly Uint8Array[]) => Asked;
+
+/** Interprets a request. Copies data that is needed longer than the buffer it was read from. */
+export function interpret(args: readonly Uint8Array[]): Asked {
+  const name = latin1Text(args[0] as Uint8Array);
+  const entry = entryOf(name);
+  if (entry === undefined) return refuse(unknownCommand(args));
+  const { arity } = entry;
+  if (arity > 0 ? args.length !== arity : args.length < -arity)
+    return refuse(`ERR wrong number of arguments for '${entry.name}' command`);
+  return entry.interpret(args);
+}
+
+interface Entry {
+  readonly name: string;
+  readonly arity: number;
+  readonly interpret: Interpret;
+}
+
+/** Known commands by name, in each spelling that a client has used. */
+const entries = new Map<string, Entry>();
+
+function entryOf(name: string): Entry | undefined {
+  const known = entries.get(name);
+  if (known !== undefined) return known;
+  const lower = name.toLowerCase();
+  const arity = COMMANDS.get(lower)?.arity ?? TRANSACTION_WORDS.get(lower);
+  if (arity === undefined) return undefined;
+  const entry: Entry = {
+    name: lower,
+    arity,
+    interpret:
+      KEY_COMMANDS[lower] ??
+      onCollection(lower) ??
+      ((args) => ({ kind: 'host', name: lower, args: args.slice(1) })),
+  };
+  entries.set(name, entry);
+  return entry;
+}
+
+const KEY_COMMANDS: Readonly<Record<string, Interpret>> = {
+  get: (args) => read(args, asString),
+  set: interpretSet,
+  setnx: (args) => one({ f: 'cas', expected: null, ...pairAt(args, 1) }, asFlag),
+  getset: (args) => one({ f: 'getset', ...pairAt(args, 1) }, asString),
+  strlen: (args) => read(args, asLength),
+  append: (args) => one({ f: 'append', ...pairAt(args, 1) }, asInteger),
+  incr: (args) => add(args, 1n),
+  decr: (args) => add(args, -1n),
+  incrby: (args) => addArgument(args, 1n),
+  decrby: (args) => addArgument(args, -1n),
+  del: remove,
+  unlink: remove,
+  exists: countPresent,
+  touch: countPresent,
+  type: (args) => read(args, asType),
+  ttl: (args) => read(args, asNoExpiry),
+  pttl: (args) => read(args, asNoExpiry),
+  getrange: interpretGetRange,
+  mget: (args) => ({ kind: 'many', commands: eachKey(args, 'get'), write: asStrings }),
+  mset: interpretMset,
+};
+
+function onCollection(name: string): Interpret | undefined {
+  const command = COLLECTION_COMMANDS.get(name);
+  if (command === undefined) return undefined;
+  return (all) => {
+    const args = all.slice(2);
+    if (command.does === 'reads') {
+      const kept = args.map((arg) => keep(arg));
+      return read(all, asCollection(command, kept));
+    }
+    if (args.reduce((sum, { length }) => sum + length, 0) > MAX_BULK_BYTES)
+      return refuse(`ERR the arguments of '${name}' have at most ${MAX_BULK_BYTES} bytes together`);
+    return { kind: 'edit', name, key: keyAt(all, 1), args };
+  };
+}
+
+function keyAt(args: readonly Uint8Array[], at: number): Key {
+  return latin1Text(args[at] as Uint8Array);
+}
+
+/** A key and the value behind it, which is copied: it is kept longer than the piece of the stream that it came in. */
+function pairAt(args: readonly Uint8Array[], at: number): { key: Key; value: Uint8Array } {
+  return { key: keyAt(args, at), value: keep(args[at + 1] as Uint8Array) };
+}
+
+function one(command: Command, write: WriteResult): Asked {
+  return isMarked(command) ? refuse(`ERR ${MARKED_STRING}`) : { kind: 'one', command, write };
+}
+
+/** True: it would write a string that is then taken for a collection. */
+function isMarked(command: Command): boolean {
+  return 'value' in command && isCollection(command.value);
+}
+
+function eachKey(args: readonly Uint8Array[], f: 'get' | 'delete'): Command[] {
+  return args.slice(1).map((key) => ({ f, key: latin1Text(key) }));
+}
+
+function read(args: readonly Uint8Array[], write: WriteResult): Asked {
+  return one({ f: 'get', key: keyAt(args, 1) }, write);
+}
+
+function remove(args: readonly Uint8Array[]): Asked {
+  return args.length === 2
+    ? one({ f: 'delete', key: keyAt(args, 1) }, asInteger)
+    : { kind: 'many', commands: eachKey(args, 'delete'), write: asSum };
+}
+
+function countPresent(args: readonly Uint8Array[]): Asked {
+  return { kind: 'many', commands: eachKey(args, 'get'), write: asPresent };
+}
+
+/** `GETRANGE key start end`: both ends are included; negative numbers count from the end. */
+function interpretGetRange(args: readonly Uint8Array[]): Asked {
+  const [start, end] = args.slice(2).map(int64Of);
+  if (start === undefined || end === undefined) return refuse(NOT_INTEGER);
+  return read(args, asPart(Number(start), Number(end)));
+}
+
+function interpretMset(args: readonly Uint8Array[]): Asked {
+  if (args.length % 2 === 0) return refuse("ERR wrong number of arguments for 'mset' command");
+  const commands: Command[] = [];
+  for (let at = 1; at < args.length; at += 2) commands.push({ f: 'set', ...pairAt(args, at) });
+  if (commands.some(isMarked)) return refuse(`ERR ${MARKED_STRING}`);
+  return { kind: 'many', commands, write: asAllDone };
+}
+
+/**
+ * `SET key value [NX | XX | IFEQ expected] [GET] [KEEPTTL]`. Keys never expire here, so KEEPTTL changes nothing. An
+ * option that is not supported is refused, and nothing is written.
+ */
+function interpretSet(args: readonly Uint8Array[]): Asked {
+  if (args.length === 3) return one({ f: 'set', ...pairAt(args, 1) }, asDone);
+  const options = setOptions(args);
+  if (typeof options === 'string') return refuse(options);
+  const { condition, expected, get } = options;
+  const pair = pairAt(args, 1);
+  const write = get ? asString : asDone;
+  if (condition === undefined) return one({ f: get ? 'getset' : 'set', ...pair }, write);
+  return one(condition === 'xx' ? { f: 'setxx', ...pair } : { f: 'cas', expected, ...pair }, write);
+}
+
+const NOT_INTEGER = 'ERR value is not an integer or out of range';
+const MIN_INT64 = -(2n ** 63n);
+
+function add(args: readonly Uint8Array[], delta: bigint): Asked {
+  return one({ f: 'add', key: keyAt(args, 1), delta }, asInteger);
+}
+
+function addArgument(args: readonly Uint8Array[], sign: bigint): Asked {
+  const amount = int64Of(args[2] as Uint8Array);
+  if (amount === undefined) return refuse(NOT_INTEGER);
+  if (sign < 0n && amount === MIN_INT64) return refuse('ERR decrement would overflow');
+  return add(args, sign * amount);
+}
+
+function refuse(message: string): Asked {
+  return { kind: 'error', message };
+}

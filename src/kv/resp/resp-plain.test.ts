@@ -1,0 +1,70 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { interpret } from './resp-interpret.ts';
+import { RequestParser } from './resp-request.ts';
+import { encodeRequest, RespError } from '../../harness/wire/resp.ts';
+
+/** What a stream asks for, and how it ends; `plain`: by the short way where there is one. */
+function asked(pieces: readonly Buffer[], plain: boolean): unknown[] {
+  const parser = new RequestParser();
+  const found: unknown[] = [];
+  try {
+    for (const piece of pieces) {
+      parser.push(piece);
+      for (;;) {
+        const command = plain ? parser.plain() : undefined;
+        const args = command === undefined ? parser.next() : undefined;
+        if (command === undefined && args === undefined) break;
+        found.push(command ?? meaning(args as Buffer[]));
+      }
+    }
+  } catch (error) {
+    if (!(error instanceof RespError)) throw error;
+    found.push(error.message);
+  }
+  return found;
+}
+
+function meaning(args: Buffer[]): unknown {
+  const one = interpret(args);
+  return one.kind === 'one' ? one.command : one.kind;
+}
+
+function cut(bytes: Buffer, places: readonly number[]): Buffer[] {
+  const ends = [...places.map((place) => place % (bytes.length + 1)), bytes.length];
+  let start = 0;
+  return ends
+    .toSorted((a, b) => a - b)
+    .map((end) => bytes.subarray(start, (start = end)))
+    .filter((piece) => piece.length > 0);
+}
+
+const name = fc.constantFrom('GET', 'get', 'SET', 'set', 'Set', 'DEL', 'PING', 'STRLEN', 'GEX');
+const word = fc.oneof(
+  fc.string({ unit: 'binary-ascii', maxLength: 5 }),
+  fc.constant('v'.repeat(300)),
+);
+const request = fc
+  .tuple(name, fc.array(word, { maxLength: 3 }))
+  .map(([first, rest]) => encodeRequest([first, ...rest]));
+const places = fc.array(fc.nat(), { maxLength: 6 });
+
+test('requests ask for the same by the short way, however the network cuts them', () => {
+  fc.assert(
+    fc.property(fc.array(request), places, (requests, at) => {
+      const bytes = Buffer.concat(requests);
+      expect(asked(cut(bytes, at), true)).toEqual(asked([bytes], false));
+    }),
+  );
+});
+
+test('a stream that breaks the rules ends as it does by the long way', () => {
+  const spoilt = fc.tuple(fc.array(request, { minLength: 1 }), fc.nat(), fc.nat(255));
+  fc.assert(
+    fc.property(spoilt, ([requests, at, byte]) => {
+      const bytes = Buffer.concat(requests);
+      bytes[at % bytes.length] = byte;
+      expect(asked([bytes], true)).toEqual(asked([bytes], false));
+    }),
+  );
+});

@@ -1,0 +1,79 @@
+/**
+ * A fast path for the two requests that clients send most, `GET key` and `SET key value`, in the form that every
+ * library uses: arrays of bulk strings. They are read directly into a command, without an array of arguments.
+ */
+import { keep } from '../../base/memory.ts';
+import type { Command } from '../../base/operation.ts';
+import { textOf } from '../../base/short-text.ts';
+import { kindOf } from '../codec/value-kind.ts';
+
+const CR = 13;
+const LF = 10;
+const STAR = 42;
+const DOLLAR = 36;
+/** `*2\r\n$3\r\nGET\r\n` */
+const NAME_BYTES = 13;
+/** The most digits of a length that are read here. */
+const MOST_DIGITS = 5;
+
+export class PlainReader {
+  /** End of the last command that was read. */
+  end = 0;
+  /** Start of the argument that was read last. */
+  #start = 0;
+
+  /** Reads the command that begins at `at`; undefined: it is another one, or has not arrived in full. */
+  read(bytes: Uint8Array, at: number): Command | undefined {
+    if (bytes.length - at < NAME_BYTES || bytes[at] !== STAR) return undefined;
+    const get = bytes[at + 1] === 50 && isNamed(bytes, at, 103, 101);
+    if (!get && !(bytes[at + 1] === 51 && isNamed(bytes, at, 115, 101))) return undefined;
+    const keyEnd = this.#argument(bytes, at + NAME_BYTES);
+    if (keyEnd < 0) return undefined;
+    const keyStart = this.#start;
+    if (get) {
+      this.end = keyEnd + 2;
+      return { f: 'get', key: textOf(bytes, keyStart, keyEnd) };
+    }
+    const valueEnd = this.#argument(bytes, keyEnd + 2);
+    if (valueEnd < 0 || kindOf(bytes, this.#start) !== undefined) return undefined;
+    this.end = valueEnd + 2;
+    const key = textOf(bytes, keyStart, keyEnd);
+    return { f: 'set', key, value: keep(bytes, this.#start, valueEnd) };
+  }
+
+  /** Finds the argument whose header begins at `at`, and returns its end; −1: the general parser has to read it. */
+  #argument(bytes: Uint8Array, at: number): number {
+    if (bytes[at] !== DOLLAR) return -1;
+    let length = 0;
+    let next = at + 1;
+    for (const most = next + MOST_DIGITS; next < most; next++) {
+      const digit = (bytes[next] as number) - 48;
+      if (!(digit >= 0 && digit <= 9)) break;
+      length = length * 10 + digit;
+    }
+    const start = next + 2;
+    const end = start + length;
+    const whole = next > at + 1 && end + 2 <= bytes.length;
+    if (!whole || !isLineEnd(bytes, next) || !isLineEnd(bytes, end)) return -1;
+    this.#start = start;
+    return end;
+  }
+}
+
+/** True: the name of the request at `at` has three letters: `first`, `second` and T, in upper or lower case. */
+function isNamed(bytes: Uint8Array, at: number, first: number, second: number): boolean {
+  return (
+    isLineEnd(bytes, at + 2) &&
+    bytes[at + 4] === DOLLAR &&
+    bytes[at + 5] === 51 &&
+    isLineEnd(bytes, at + 6) &&
+    ((bytes[at + 8] as number) | 32) === first &&
+    ((bytes[at + 9] as number) | 32) === second &&
+    ((bytes[at + 10] as number) | 32) === 116 &&
+    isLineEnd(bytes, at + 11)
+  );
+}
+
+function isLineEnd(bytes: Uint8Array, at: number): boolean {
+  return bytes[at] === CR && bytes[at + 1] === LF;
+}

@@ -1,0 +1,150 @@
+/** Writes results of the machine as replies to clients. */
+import type { Writer } from '../../base/bytes.ts';
+import type { Bytes, Result } from '../../base/operation.ts';
+import { isCollection, kindOf } from '../codec/value-kind.ts';
+import {
+  carryOut,
+  type CollectionCommand,
+  entriesOf,
+  WRONG_TYPE,
+} from './collections/collections.ts';
+import type { RespVersion } from '../../harness/wire/resp.ts';
+import {
+  writeArray,
+  writeBulk,
+  writeError,
+  writeInteger,
+  writeNull,
+  writeOk,
+  writeReply,
+  writeSimple,
+} from './resp-write.ts';
+
+/** Writes the reply to a request that asked one command of the machine. */
+export type WriteResult = (w: Writer, result: Result, version: RespVersion) => void;
+/** The same for a request that was split into several commands. */
+export type WriteResults = (w: Writer, results: readonly Result[], version: RespVersion) => void;
+
+/** What is no answer to this command: an error, or a bug in the machine, which is answered as unknown. */
+function writeOther(w: Writer, result: Result): void {
+  if (result.type !== 'error')
+    return writeError(w, `UNKNOWN a result of type ${result.type} where none is due`);
+  writeError(w, result.message === '' ? result.code : `${result.code} ${result.message}`);
+}
+
+export const asDone: WriteResult = (w, result, version) => {
+  if (result.type === 'done' || result.type === 'value') writeOk(w);
+  else if (result.type === 'mismatch') writeNull(w, version);
+  else writeOther(w, result);
+};
+
+export const asString: WriteResult = (w, result, version) => {
+  if (result.type !== 'value' && result.type !== 'mismatch') return writeOther(w, result);
+  const value = result.type === 'value' ? result.value : result.observed;
+  if (value === null) writeNull(w, version);
+  else if (isCollection(value)) writeReply(w, WRONG_TYPE, version);
+  else writeBulk(w, value);
+};
+
+export const asInteger: WriteResult = (w, result) => {
+  if (result.type === 'integer') writeInteger(w, result.value);
+  else writeOther(w, result);
+};
+
+export const asFlag: WriteResult = (w, result) => {
+  if (result.type === 'value' || result.type === 'done') writeInteger(w, 1);
+  else if (result.type === 'mismatch') writeInteger(w, 0);
+  else writeOther(w, result);
+};
+
+type WriteValue = (w: Writer, value: Bytes | null, version: RespVersion) => void;
+
+/** What a command tells of the value that it read; null: there is none. */
+function ofValue(write: WriteValue): WriteResult {
+  return (w, result, version) => {
+    if (result.type === 'value') write(w, result.value, version);
+    else writeOther(w, result);
+  };
+}
+
+/** The same, of a string alone. */
+function ofString(write: WriteValue): WriteResult {
+  return ofValue((w, value, version) => {
+    if (isCollection(value)) writeReply(w, WRONG_TYPE, version);
+    else write(w, value, version);
+  });
+}
+
+/** What a command that reads a collection finds in the value. */
+export function asCollection(command: CollectionCommand, args: readonly Bytes[]): WriteResult {
+  return ofValue((w, value, version) => {
+    const entries = entriesOf(command.kind, value);
+    const reply = entries && carryOut(command, entries, args, { version, nowMs: 0, chance: 0 });
+    writeReply(w, reply ?? WRONG_TYPE, version);
+  });
+}
+
+/** The reply to an edit comes in RESP. */
+export const asEdited = ofValue((w, reply) => w.raw(reply as Bytes));
+
+export const asLength = ofString((w, value) => writeInteger(w, value?.length ?? 0));
+export const asType = ofValue((w, value) =>
+  writeSimple(w, value === null ? 'none' : (kindOf(value) ?? 'string')),
+);
+/** −1, since no key expires; −2 if there is no such key. */
+export const asNoExpiry = ofValue((w, value) => writeInteger(w, value === null ? -2 : -1));
+
+/** The bytes from `start` to `end`, both included; negative numbers count from the end. */
+export function asPart(start: number, end: number): WriteResult {
+  return ofString((w, value) => {
+    const bytes = value ?? new Uint8Array();
+    const place = (at: number): number => Math.max(0, at < 0 ? at + bytes.length : at);
+    const isBefore = end < -bytes.length;
+    writeBulk(w, isBefore ? new Uint8Array() : bytes.subarray(place(start), place(end) + 1));
+  });
+}
+
+export const asStrings: WriteResults = (w, results, version) => {
+  const failed = results.find((r) => r.type === 'error');
+  if (failed !== undefined) return writeOther(w, failed);
+  writeArray(w, results.length);
+  for (const result of results) {
+    if (result.type === 'value' && isCollection(result.value)) writeNull(w, version);
+    else asString(w, result, version);
+  }
+};
+
+export const asPresent: WriteResults = (w, results) => {
+  const failed = results.find((r) => r.type === 'error');
+  if (failed !== undefined) return writeOther(w, failed);
+  writeInteger(w, results.filter((r) => r.type === 'value' && r.value !== null).length);
+};
+
+export const asSum: WriteResults = (w, results) => {
+  if (writePartFailure(w, results)) return;
+  writeInteger(
+    w,
+    results.reduce((sum, r) => sum + (r.type === 'integer' ? r.value : 0n), 0n),
+  );
+};
+
+export const asAllDone: WriteResults = (w, results) => {
+  if (!writePartFailure(w, results)) writeOk(w);
+};
+
+/**
+ * For updates of several keys of which some failed. The whole definitely did not happen only if no part did, so a
+ * mixture is answered as unknown. Returns false if none failed.
+ */
+function writePartFailure(w: Writer, results: readonly Result[]): boolean {
+  const failed = results.filter((r) => r.type === 'error');
+  const first = failed.find((r) => r.code === 'UNKNOWN') ?? failed[0];
+  if (first === undefined) return false;
+  if (failed.length === results.length) writeOther(w, first);
+  else
+    writeError(
+      w,
+      `UNKNOWN ${results.length - failed.length} of ${results.length} keys were done, then: ${first.code} ${first.message}`,
+    );
+  return true;
+}

@@ -1,0 +1,62 @@
+/** Clients of a scene: one at each node, at work in a random order that its seed gives. */
+import type { NodeId, Op, OpName } from '../../base/operation.ts';
+import type { Random } from '../../base/random.ts';
+import type { Driver } from '../sim/driver.ts';
+
+const THINK_US = 4000;
+/** A client that waited so long goes away, and asks again. */
+const PATIENCE_US = 400_000;
+/** Clients that the watcher plays himself are numbered from here. */
+const WATCHER = 100;
+const KINDS: readonly OpName[] = ['read', 'read', 'write', 'getset'];
+
+export class Clients {
+  readonly #driver: Driver;
+  readonly #random: Random;
+  readonly #kinds: readonly OpName[];
+  /** By the request that they wait for. */
+  readonly #waiting = new Map<number, number>();
+  #written = 0;
+  #watcher = WATCHER;
+
+  constructor(driver: Driver, nodes: number, random: Random) {
+    this.#driver = driver;
+    this.#random = random;
+    const { operations } = driver.world.protocol;
+    this.#kinds = KINDS.filter((kind) => operations.includes(kind));
+    driver.answered = (request) => {
+      const client = this.#waiting.get(request);
+      this.#waiting.delete(request);
+      if (client !== undefined) this.#later(client);
+    };
+    for (let client = 0; client < nodes; client++) this.#later(client);
+  }
+
+  /** Somebody asks by hand. */
+  ask(node: NodeId, f: 'read' | 'write'): boolean {
+    return this.#driver.world.request(node, this.#watcher++, this.#op(f), PATIENCE_US);
+  }
+
+  #later(client: number): void {
+    const { world } = this.#driver;
+    const atUs = world.atUs + THINK_US + this.#random.below(3 * THINK_US);
+    this.#driver.at(atUs, () => this.#work(client));
+  }
+
+  #work(client: number): void {
+    const { world } = this.#driver;
+    const op = this.#op(this.#random.pick(this.#kinds));
+    // A node may answer before the step is over.
+    this.#waiting.set(world.stepId + 1, client);
+    if (!world.request(client, client, op, PATIENCE_US)) {
+      this.#waiting.delete(world.stepId + 1);
+      return this.#later(client);
+    }
+    const request = world.stepId;
+    this.#driver.at(world.atUs + PATIENCE_US, () => void world.gone(request));
+  }
+
+  #op(f: OpName): Op {
+    return { f, key: 0, value: f === 'read' ? null : ++this.#written };
+  }
+}

@@ -1,0 +1,55 @@
+/** What happened, in a sentence: for the list of steps, and for who cannot see the drawing. */
+import type { ShownEvent } from '../../base/trace-event.ts';
+
+/** Of a whole step: what began it, and what came of it. */
+export function stepWords(events: readonly ShownEvent[]): string {
+  const [first, ...rest] = events;
+  if (first === undefined) return 'The beginning';
+  const sent = rest.filter((event) => event.type === 'send');
+  const more = rest.filter((event) => event.type !== 'send').map(eventWords);
+  if (first.type === 'send') sent.unshift(first);
+  else more.unshift(eventWords(first));
+  const kinds = [...new Set(sent.map(({ kind }) => kind))].map((kind) => {
+    const to = sent.filter((event) => event.kind === kind).map((event) => event.to);
+    return `${sent[0]?.node} sends ${kind} to ${[...new Set(to)].join(' ')}`;
+  });
+  return [...more, ...kinds].join('; ');
+}
+
+function eventWords(event: ShownEvent): string {
+  const { node } = event;
+  switch (event.type) {
+    case 'request':
+      return `a client asks ${node}: ${event.text}`;
+    case 'reply':
+      return `${node} answers: ${event.text}`;
+    case 'send':
+      return `${node} sends ${said(event)} to ${event.to}`;
+    case 'receive':
+      return `${node} receives ${said(event)} from ${event.from}`;
+    case 'drop':
+      return `${said(event)} from ${node} to ${event.to} is lost`;
+    case 'state':
+      return `${node} holds ${event.value ?? 'nothing'} (${event.to} ${event.ts})`;
+    case 'view':
+      return `${node} is in view ${event.epoch}: ${event.members.join(' ')}`;
+    case 'lease':
+      return `${node} ${event.held ? 'may serve' : 'may not serve any more'}`;
+    case 'role':
+    case 'log':
+    case 'note':
+      return `${node}: ${event.text}`;
+    case 'timer':
+      return `${node}'s timer ${event.timer} goes off`;
+    case 'crash':
+      return `${node} dies`;
+    case 'restart':
+      return `${node} starts again`;
+    case 'fault':
+      return `${event.kind} ${event.begins ? 'begins' : 'ends'} at ${node}`;
+  }
+}
+
+function said({ kind, key, ts, text }: { kind: string; key?: string; ts?: string; text?: string }) {
+  return [kind, key, ts, text].filter((word) => word !== undefined).join(' ');
+}

@@ -1,0 +1,163 @@
+/**
+ * What is watched: a small cluster, its clients at work, and what somebody did to it in between. A scene is one line
+ * of text, which stands in the address of the page; the same line gives the same steps everywhere.
+ *
+ *     protocol=hermes&nodes=3&seed=4&bug=published-rmw&do=12.kill.n1,30.restart.n1
+ */
+import { nodeId, nodeName } from '../../base/node-name.ts';
+import type { NodeId } from '../../base/operation.ts';
+import type { ShownEvent } from '../../base/trace-event.ts';
+import { UserError } from '../../base/user-error.ts';
+import { bugNamed } from '../protocols/bug-named.ts';
+import type { Protocol } from '../protocols/protocol.ts';
+import { PROTOCOL_NAMES } from '../protocols/protocols.ts';
+import { formatRun, parseRun, type RunText } from '../sim/show.ts';
+import { protocolNamed } from './protocol-named.ts';
+
+/** What somebody does once so many steps were seen. `message`: its name in the step list, as `12>n2`. */
+export type Act = { readonly at: number } & (
+  | { readonly do: 'kill' | 'restart' | 'write' | 'read'; readonly node: NodeId }
+  | { readonly do: 'cut' | 'heal'; readonly node: NodeId; readonly other: NodeId }
+  | { readonly do: 'drop' | 'delay' | 'deliver'; readonly message: string }
+);
+
+/** A story that was found elsewhere, by the explorer or as a script. */
+export interface Told {
+  /** What it shows, for people. */
+  readonly title: string;
+  /** What is wrong in the end, and the `at` of the event at which it went so; absent: nobody said. */
+  readonly wrong?: { readonly at: number; readonly why: string } | undefined;
+  /** The command that tells the same; absent: the scene itself is all there is. */
+  readonly again?: string;
+  readonly events: readonly ShownEvent[];
+}
+
+export interface Scene {
+  readonly protocol: string;
+  readonly nodes: number;
+  readonly seed: number;
+  /** Planted bugs, by name. The rules as published are bugs, too. */
+  readonly bugs: readonly string[];
+  /** Way of use, by name; absent: the protocol's first. */
+  readonly mode?: string | undefined;
+  /** Ascending; one at most for each number of steps. */
+  readonly acts: readonly Act[];
+  /** What happens first, step by step, instead of clients at work; its world counts, not the fields above. */
+  readonly run?: RunText | undefined;
+  /** What happened, instead of what will: a story that is told by its trace. */
+  readonly told?: Told | undefined;
+}
+
+export const FEWEST_NODES = 2;
+export const MOST_NODES = 7;
+
+/** As `parseScene` reads it. */
+export function formatScene(scene: Scene): string {
+  const { protocol, nodes, seed, mode, bugs, acts, run, told } = scene;
+  if (told !== undefined)
+    return `told=${encodeURIComponent(JSON.stringify({ protocol, bugs, ...told }))}`;
+  const parts = run
+    ? [`run=${encodeURIComponent(formatRun(run))}`]
+    : [`protocol=${protocol}`, `nodes=${nodes}`, `seed=${seed}`];
+  if (mode !== undefined && run === undefined) parts.push(`mode=${mode}`);
+  if (bugs.length > 0 && run === undefined) parts.push(`bug=${bugs.join(',')}`);
+  if (acts.length > 0) parts.push(`do=${acts.map(formatAct).join(',')}`);
+  return parts.join('&');
+}
+
+function formatAct(act: Act): string {
+  const words = [act.at, act.do];
+  if ('message' in act) return [...words, act.message.replace('>', '~')].join('.');
+  return [...words, nodeName(act.node), ...('other' in act ? [nodeName(act.other)] : [])].join('.');
+}
+
+/** Throws a `UserError` that quotes what it does not understand. */
+export function parseScene(text: string): Scene {
+  const parts = new Map(
+    text.split('&').map((part) => {
+      const at = part.indexOf('=');
+      return [part.slice(0, at), decodeURIComponent(part.slice(at + 1))] as const;
+    }),
+  );
+  const acts = (parts.get('do') ?? '').split(',').filter(Boolean).map(parseAct);
+  const story = parts.get('told');
+  if (story !== undefined) return toldIn(story);
+  const steps = parts.get('run');
+  if (steps !== undefined) return sceneOf(parseRun(steps), acts);
+  const list = (name: string): string[] => (parts.get(name) ?? '').split(',').filter(Boolean);
+  const name = parts.get('protocol') ?? (PROTOCOL_NAMES[0] as string);
+  const protocol = protocolNamed(name);
+  const published = parts.get('rules') === 'published' ? (protocol.published ?? []) : [];
+  const named = list('bug').map((bug) => bugNamed(protocol, bug).name);
+  return {
+    protocol: name,
+    nodes: whole('nodes', parts.get('nodes') ?? '3', FEWEST_NODES, MOST_NODES),
+    seed: whole('seed', parts.get('seed') ?? '1', 0, 2 ** 32),
+    bugs: [...new Set([...published, ...named])],
+    mode: modeIn(protocol, parts.get('mode')),
+    acts,
+  };
+}
+
+function modeIn({ name, modes }: Protocol, wanted: string | undefined): string | undefined {
+  if (wanted === undefined || modes.some((mode) => mode.name === wanted)) return wanted;
+  throw new UserError(
+    `${name} has no mode "${wanted}".`,
+    `Choose: ${modes.map((mode) => mode.name).join(', ')}.`,
+  );
+}
+
+function toldIn(text: string): Scene {
+  try {
+    const { protocol, bugs, ...told } = JSON.parse(text) as Told & Pick<Scene, 'protocol' | 'bugs'>;
+    return toldScene(protocol, bugs, told);
+  } catch (error) {
+    throw new UserError(
+      `the story cannot be read: ${(error as Error).message}.`,
+      'Copy all of it.',
+    );
+  }
+}
+
+/** The scene of a story that is told by its trace. */
+export function toldScene(protocol: string, bugs: readonly string[], told: Told): Scene {
+  return { protocol, bugs, nodes: 0, seed: 0, acts: [], told };
+}
+
+/** The scene of a list of steps, as `hermes shrink` leaves one. */
+export function sceneOf(run: RunText, acts: readonly Act[] = []): Scene {
+  const { nodes, bugs, seed } = run.config;
+  return { protocol: run.protocol, nodes, bugs, seed: seed ?? 0, acts, run };
+}
+
+function whole(name: string, text: string, least: number, most: number): number {
+  const number = Number(text);
+  if (Number.isInteger(number) && number >= least && number <= most) return number;
+  throw new UserError(`${name}=${text} is no number from ${least} to ${most}.`);
+}
+
+function parseAct(text: string): Act {
+  const [at = '', verb = '', first = '', second = ''] = text.split('.');
+  const [node, other] = [nodeId(first), nodeId(second)];
+  const when = { at: Number(at) };
+  if (/^\d+$/.test(at))
+    switch (verb) {
+      case 'kill':
+      case 'restart':
+      case 'write':
+      case 'read':
+        if (node !== undefined) return { ...when, do: verb, node };
+        break;
+      case 'cut':
+      case 'heal':
+        if (node !== undefined && other !== undefined) return { ...when, do: verb, node, other };
+        break;
+      case 'drop':
+      case 'delay':
+      case 'deliver':
+        if (first !== '') return { ...when, do: verb, message: first.replace('~', '>') };
+        break;
+      default:
+    }
+  throw new UserError(`nothing is done by "${text}".`, 'It reads like: 12.kill.n1, 20.cut.n1.n2');
+}

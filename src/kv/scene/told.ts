@@ -1,0 +1,63 @@
+/** A story that was found elsewhere, by the explorer or as a script, and is told by its trace: nothing can be done to it. */
+import type { NodeName } from '../../base/operation.ts';
+import type { ShownEvent } from '../../base/trace-event.ts';
+import type { Protocol } from '../protocols/protocol.ts';
+import { type Frame, Frames } from './frames.ts';
+import type { Played } from './played.ts';
+import type { Scene, Told } from './scene.ts';
+
+export class ToldStage implements Played {
+  readonly scene: Scene;
+  readonly protocol: Protocol;
+  readonly frames: readonly Frame[];
+  readonly wrong: Played['wrong'];
+  readonly broken = undefined;
+  readonly over = true;
+  readonly #lines = new Map<NodeName, ReadonlyMap<string, string>>();
+
+  constructor(scene: Scene, protocol: Protocol, { events, wrong }: Told) {
+    this.scene = scene;
+    this.protocol = protocol;
+    const frames = new Frames({ script: { ...protocol.script, quietTimers: [] } });
+    const names = new Set(
+      events.flatMap((event) => [
+        event.node,
+        ...('to' in event && event.type !== 'state' ? [event.to] : []),
+      ]),
+    );
+    for (const name of [...names].toSorted(byNumber)) frames.holds(name, new Map());
+    frames.frame(0);
+    for (const [at, together] of Map.groupBy(events, (event) => event.at)) {
+      for (const event of together) this.#take(frames, event);
+      if (frames.busy) frames.frame(at);
+    }
+    this.frames = frames.all;
+    if (wrong === undefined) return;
+    const frame = frames.all.findIndex(({ at }) => at >= wrong.at);
+    const last = frames.all.length - 1;
+    this.wrong = { why: wrong.why, frame: frame === -1 ? last : frame, frames: new Set() };
+  }
+
+  reach(): void {}
+
+  judgedAt(): number {
+    return 0;
+  }
+
+  #take(frames: Frames, event: ShownEvent): void {
+    frames.take(event);
+    const { node } = event;
+    if (event.type === 'crash') frames.holds(node, undefined);
+    else if (event.type === 'restart') this.#lines.delete(node);
+    else if (event.type === 'state') {
+      const { key, to, ts, value } = event;
+      const text = `${to} ${ts}${value === undefined ? '' : `=${value}`}`;
+      this.#lines.set(node, new Map([...(this.#lines.get(node) ?? []), [key, text]]));
+    } else return;
+    if (event.type !== 'crash') frames.holds(node, this.#lines.get(node) ?? new Map());
+  }
+}
+
+function byNumber(a: string, b: string): number {
+  return a.localeCompare(b, 'en', { numeric: true });
+}

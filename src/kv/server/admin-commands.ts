@@ -1,0 +1,40 @@
+/** Commands of `HERMES …` that the protocol defines: passes them to the machine, and its answers back as replies. */
+import type { Result } from '../../base/operation.ts';
+import type { Reply } from '../../harness/wire/resp.ts';
+
+export class AdminCommands {
+  readonly #waiting = new Map<number, { command: unknown; done: (reply: Reply) => void }>();
+  #last = 0;
+
+  /** The commands without an answer, by number. */
+  get waiting(): readonly (readonly [id: number, command: unknown])[] {
+    return Array.from(this.#waiting, ([id, { command }]) => [id, command]);
+  }
+
+  /** Gives the command a number. It is negative, so that it never equals the id of a client's request. */
+  add(command: unknown): { readonly id: number; readonly reply: Promise<Reply> } {
+    const { promise, resolve } = Promise.withResolvers<Reply>();
+    this.#waiting.set(--this.#last, { command, done: resolve });
+    return { id: this.#last, reply: promise };
+  }
+
+  answer(id: number, result: Result): void {
+    this.#waiting.get(id)?.done(replyOf(result));
+    this.#waiting.delete(id);
+  }
+}
+
+function replyOf(result: Result): Reply {
+  switch (result.type) {
+    case 'done':
+      return { type: 'simple', text: 'OK' };
+    case 'integer':
+      return { type: 'integer', value: result.value };
+    case 'value':
+      return result.value === null ? { type: 'null' } : { type: 'bulk', value: result.value };
+    case 'mismatch':
+      return { type: 'null' };
+    case 'error':
+      return { type: 'error', code: result.code, message: result.message };
+  }
+}

@@ -1,0 +1,71 @@
+/**
+ * Edits of a collection wait here while an earlier one of their key is under way, and then go to the machine as one row.
+ * Hermes sends the whole value with each update, so a long list would otherwise be sent once for each element.
+ */
+import { joined } from '../../base/memory.ts';
+import type { Bytes, Command, Key, Result } from '../../base/operation.ts';
+import { packEdit, repliesOf } from '../resp/collections/edits.ts';
+import type { Asked } from '../resp/resp-interpret.ts';
+import type { RespVersion } from '../../harness/wire/resp.ts';
+import type { ClientRequest } from './client-request.ts';
+
+/** A row of several edits is no longer than this. */
+const ROW_BYTES = 1024 * 1024;
+
+export function editOf(
+  { name, key, args }: Asked & { kind: 'edit' },
+  version: RespVersion,
+): Command {
+  const chance = Math.floor(Math.random() * 2 ** 32);
+  return { f: 'edit', key, value: packEdit(name, args, { version, nowMs: Date.now(), chance }) };
+}
+
+export class EditRows {
+  /** Edits that are not answered. */
+  size = 0;
+  /** Of each key, in the order in which they came. The first ones are under way. */
+  readonly #edits = new Map<Key, ClientRequest[]>();
+  readonly #submit: (row: ClientRequest) => void;
+
+  constructor(submit: (row: ClientRequest) => void) {
+    this.#submit = submit;
+  }
+
+  add(edit: ClientRequest): void {
+    const { key } = edit.command;
+    this.size++;
+    if (this.#edits.get(key)?.push(edit) === undefined) this.#goOn(key, [edit]);
+  }
+
+  #goOn(key: Key, edits: ClientRequest[]): void {
+    if (edits.length === 0) return void this.#edits.delete(key);
+    this.#edits.set(key, edits);
+    const row = firstRow(edits);
+    const take = (result: Result): void => {
+      // Edits that the machine did not get to stay first in line. An error is that of the whole row.
+      const results = result.type === 'value' ? resultsOf(result.value) : row.map(() => result);
+      this.size -= results.length;
+      for (const [i, edit] of edits.splice(0, results.length).entries())
+        edit.take(results[i] as Result);
+      this.#goOn(key, edits);
+    };
+    const command: Command = { f: 'edit', key, value: joined(row) };
+    this.#submit({ kind: 'request', id: 0, deadlineUs: 0, command, take });
+  }
+}
+
+function firstRow(edits: readonly ClientRequest[]): Bytes[] {
+  const row: Bytes[] = [];
+  let bytes = 0;
+  for (const { command } of edits) {
+    const { value } = command as Command & { f: 'edit' };
+    bytes += value.length;
+    if (row.length > 0 && bytes > ROW_BYTES) break;
+    row.push(value);
+  }
+  return row;
+}
+
+function resultsOf(replies: Bytes | null): Result[] {
+  return repliesOf(replies as Bytes).map((value) => ({ type: 'value', value }));
+}

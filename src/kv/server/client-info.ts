@@ -1,0 +1,94 @@
+/**
+ * `INFO`, for people, and for libraries and tools that look for certain fields of Redis before they work. Most of them
+ * read all sections as one table, so the names of fields are unique across sections.
+ */
+import { nodeName } from '../../base/node-name.ts';
+import type { NodeStatus } from '../../base/operation.ts';
+import type { ReplicaStatus } from './status.ts';
+
+/** Sections of `INFO` in order. */
+export type InfoSections = Readonly<Record<string, Readonly<Record<string, string | number>>>>;
+
+/** The version of Redis that our replies resemble. Clients choose their features by it. */
+export const REDIS_VERSION = '7.2.0';
+
+export function infoSections(status: ReplicaStatus, port: number | undefined): InfoSections {
+  const { counters } = status;
+  const uptimeS = Math.floor(status.uptimeMs / 1000);
+  const cpu = process.cpuUsage();
+  const keys = keyCount(status);
+  return {
+    server: {
+      redis_version: REDIS_VERSION,
+      server_name: 'hermes',
+      hermes_version: status.version,
+      redis_mode: 'standalone',
+      os: `${process.platform} ${process.arch}`,
+      arch_bits: 64,
+      process_id: status.pid,
+      tcp_port: port ?? 0,
+      server_time_usec: Date.now() * 1000,
+      uptime_in_seconds: uptimeS,
+      uptime_in_days: Math.floor(uptimeS / 86_400),
+    },
+    clients: { connected_clients: status.clients, blocked_clients: 0 },
+    memory: {
+      used_memory: status.memoryBytes,
+      used_memory_human: `${(status.memoryBytes / 1024 / 1024).toFixed(2)}M`,
+      used_memory_rss: status.memoryBytes,
+      maxmemory: 0,
+      maxmemory_human: '0B',
+      maxmemory_policy: 'noeviction',
+    },
+    persistence: { loading: 0, async_loading: 0, rdb_bgsave_in_progress: 0, aof_enabled: 0 },
+    stats: {
+      total_connections_received: counters['connectionsAccepted'] ?? 0,
+      total_commands_processed: counters['commandsAnswered'] ?? 0,
+      expired_keys: 0,
+      evicted_keys: 0,
+    },
+    replication: { role: 'master', connected_slaves: 0 },
+    cpu: {
+      used_cpu_sys: (cpu.system / 1e6).toFixed(6),
+      used_cpu_user: (cpu.user / 1e6).toFixed(6),
+    },
+    cluster: { cluster_enabled: 0 },
+    hermes: {
+      node: status.name,
+      incarnation: status.incarnation,
+      protocol: status.protocol,
+      state: status.state,
+      member_role: status.role,
+      epoch: status.epoch,
+      members: status.members.map((ref) => nodeName(ref.id)).join(','),
+      links_up: status.links.map((l) => l.peer).join(','),
+      copying: (status.copying ?? []).map(nodeName).join(','),
+      acceptors: (status.acceptors ?? []).map(nodeName).join(','),
+      leader: typeof status.leader === 'number' ? nodeName(status.leader) : '',
+      lease_left_us: status.leaseLeftUs ?? 'unlimited',
+      loop_delay_ms: status.loopDelayMs,
+      ...Object.fromEntries(Object.entries(status.keys).map(([k, n]) => [`keys_${k}`, n])),
+      ...counters,
+    },
+    keyspace: keys === 0 ? {} : { db0: `keys=${keys},expires=0,avg_ttl=0` },
+  };
+}
+
+/** The text of `INFO` with these sections, in any letter case; none named: all. */
+export function infoText(sections: InfoSections, wanted: readonly string[]): string {
+  const names = new Set(wanted.map((name) => name.toLowerCase()));
+  const all = names.size === 0 || ['all', 'default', 'everything'].some((name) => names.has(name));
+  return Object.entries(sections)
+    .filter(([name]) => all || names.has(name))
+    .map(([name, fields]) => {
+      const lines = Object.entries(fields).map(([field, value]) => `${field}:${value}\r\n`);
+      const title = name === 'cpu' ? 'CPU' : `${name[0]?.toUpperCase()}${name.slice(1)}`;
+      return `# ${title}\r\n${lines.join('')}`;
+    })
+    .join('\r\n');
+}
+
+/** Number of keys that hold a value. If the protocol does not tell them from deleted ones, all keys are counted. */
+export function keyCount({ keys }: NodeStatus): number {
+  return keys['present'] ?? keys['all'] ?? Object.values(keys).reduce((sum, n) => sum + n, 0);
+}

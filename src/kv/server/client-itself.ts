@@ -1,0 +1,153 @@
+/** Commands about the connection itself: `HELLO`, `AUTH`, `CLIENT`, `RESET`. */
+import { OK, type Reply } from '../../harness/wire/resp.ts';
+import { replyOf } from '../resp/resp-write.ts';
+import {
+  type Answer,
+  arity,
+  type Asked,
+  error,
+  simple,
+  unknownSubcommand,
+} from './client-answers.ts';
+import { REDIS_VERSION } from './client-info.ts';
+import { describeSession } from './client-session.ts';
+
+const WRONG_PASSWORD = error('invalid username-password pair or user is disabled.', 'WRONGPASS');
+
+/** Clients have no passwords: as in a Redis without one, the user `default` needs none. */
+export function auth({ words }: Asked): Answer {
+  if (words.length > 2) return error('syntax error');
+  return words.length === 1 || words[0] === 'default' ? OK : WRONG_PASSWORD;
+}
+
+export function reset({ session }: Asked): Answer {
+  session.version = 2;
+  session.name = '';
+  session.refusesAll = false;
+  return simple('RESET');
+}
+
+/** `HELLO [2|3 [AUTH user password] [SETNAME name]]`. Nothing changes unless all of it is right. */
+export function hello({ replica, session, words }: Asked): Reply {
+  const [version, ...rest] = words;
+  if (version !== undefined && !/^\d+$/.test(version))
+    return error('Protocol version is not an integer or out of range');
+  if (version !== undefined && version !== '2' && version !== '3')
+    return error('unsupported protocol version', 'NOPROTO');
+  let name = session.name;
+  for (let at = 0; at < rest.length;) {
+    const option = (rest[at] as string).toLowerCase();
+    if (option === 'auth' && at + 2 < rest.length) {
+      if (rest[at + 1] !== 'default') return WRONG_PASSWORD;
+      at += 3;
+    } else if (option === 'setname' && at + 1 < rest.length) {
+      name = rest[at + 1] as string;
+      if (!isName(name)) return BAD_NAME;
+      at += 2;
+    } else return error(`Syntax error in HELLO option '${option}'`);
+  }
+  session.name = name;
+  if (version !== undefined) session.version = version === '3' ? 3 : 2;
+  return replyOf({
+    server: 'redis',
+    version: REDIS_VERSION,
+    proto: session.version,
+    id: session.id,
+    mode: 'standalone',
+    role: 'master',
+    modules: [],
+    hermes: replica.status().version,
+  });
+}
+
+const BAD_NAME = error('Client names cannot contain spaces, newlines or special characters.');
+
+function isName(name: string): boolean {
+  return /^[!-~]*$/.test(name);
+}
+
+/** Subcommands of `CLIENT`: how many words follow at least and at most, and the answer. */
+const SUBCOMMANDS: Readonly<
+  Record<string, readonly [least: number, most: number, answer: (asked: Asked) => Reply]>
+> = {
+  id: [0, 0, ({ session }) => replyOf(session.id)],
+  getname: [0, 0, getName],
+  setname: [1, 1, setName],
+  setinfo: [2, 2, setInfo],
+  info: [0, 0, ({ session }) => replyOf(`${describeSession(session)}\n`)],
+  list: [0, Infinity, list],
+  // OK is true without doing anything: clients are never evicted for lack of memory, and keys have no age.
+  'no-evict': [1, 1, onOrOff],
+  'no-touch': [1, 1, onOrOff],
+  reply: [1, 1, only('on', 'every command is answered: only ON is known')],
+  tracking: [1, Infinity, only('off', 'clients are not told of changed keys')],
+  getredir: [0, 0, () => replyOf(-1)],
+  help: [0, 0, () => replyOf(HELP)],
+};
+
+const HELP = [
+  'CLIENT ID | INFO | GETNAME | SETNAME name | SETINFO LIB-NAME|LIB-VER text',
+  'CLIENT LIST [TYPE normal] [ID id ...]',
+  'CLIENT NO-EVICT ON|OFF | NO-TOUCH ON|OFF',
+];
+
+export function client(asked: Asked): Reply {
+  const [sub = '', ...rest] = asked.words;
+  const name = sub.toLowerCase();
+  const known = Object.hasOwn(SUBCOMMANDS, name) ? SUBCOMMANDS[name] : undefined;
+  if (known === undefined) return unknownSubcommand('CLIENT', asked.words);
+  const [least, most, answer] = known;
+  return rest.length < least || rest.length > most ? arity(`client|${name}`) : answer(asked);
+}
+
+function onOrOff({ words }: Asked): Reply {
+  return /^(on|off)$/i.test(words[1] ?? '') ? OK : error('syntax error');
+}
+
+/** Takes this word alone. */
+function only(word: string, otherwise: string): (asked: Asked) => Reply {
+  return ({ words }) => (words[1]?.toLowerCase() === word ? OK : error(otherwise));
+}
+
+function getName({ session }: Asked): Reply {
+  return session.name === '' ? { type: 'null' } : replyOf(session.name);
+}
+
+function setName({ session, words }: Asked): Reply {
+  const name = words[1] as string;
+  if (!isName(name)) return BAD_NAME;
+  session.name = name;
+  return OK;
+}
+
+/** `LIST [TYPE normal|master|replica|pubsub] [ID id ...]`. All clients are normal ones. */
+function list({ replica, words }: Asked): Reply {
+  let chosen = replica.sessions();
+  const [option, ...values] = words.slice(1);
+  if (option?.toLowerCase() === 'id' && values.length > 0) {
+    if (values.some((id) => !/^\d+$/.test(id))) return error('Invalid client ID');
+    chosen = chosen.filter(({ id }) => values.includes(String(id)));
+  } else if (option?.toLowerCase() === 'type' && values.length === 1) {
+    const type = (values[0] as string).toLowerCase();
+    if (!/^(normal|master|replica|slave|pubsub)$/.test(type))
+      return error(`Unknown client type '${type}'`);
+    if (type !== 'normal') chosen = [];
+  } else if (option !== undefined) return error('syntax error');
+  return replyOf(chosen.map((session) => `${describeSession(session)}\n`).join(''));
+}
+
+function setInfo({ session, words }: Asked): Reply {
+  const [, field, value] = words as [string, string, string];
+  if (!isName(value))
+    return error(`${field.toLowerCase()} cannot contain spaces, newlines or special characters.`);
+  switch (field.toLowerCase()) {
+    case 'lib-name':
+      session.libName = value;
+      return OK;
+    case 'lib-ver':
+      session.libVersion = value;
+      return OK;
+    default:
+      return error(`Unrecognized option '${field}'`);
+  }
+}

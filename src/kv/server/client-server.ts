@@ -1,0 +1,177 @@
+/**
+ * Serves clients by RESP, on TCP and on a unix socket: takes connections, passes their commands to the machine and
+ * results back, and stops reading from connections while too much is under way.
+ */
+import { createServer, type Server, type Socket } from 'node:net';
+import type { Result } from '../../base/operation.ts';
+import type { AnswerCommand } from './client-answers.ts';
+import { ClientConnection, type Submitter } from './client-connection.ts';
+import { EditRows } from './client-edits.ts';
+import type { ClientRequest } from './client-request.ts';
+import { type ClientSession, newSession } from './client-session.ts';
+import { type EarlyListener, type HostPort, listenOn, listenOnSocket } from './listen.ts';
+import { UnderWay } from './under-way.ts';
+
+/**
+ * The most commands that may be under way at a node. With more, connections are not read, so that no queue of the
+ * machine overflows, whatever the keys are.
+ */
+export const MAX_UNDER_WAY = 1000;
+const MAX_CONNECTIONS = 10_000;
+/**
+ * Most bytes of replies that are written in one turn, over all connections, and the least share of each. More replies
+ * wait for the next turn: however much clients ask for at once, messages of peers and timers are handled in between.
+ */
+export const TURN_BYTES = 1024 * 1024;
+const LEAST_BYTES = 16 * 1024;
+
+export interface ClientServerOptions {
+  /** Takes a request for the machine; `reply` gets its result. */
+  readonly onRequest: (request: ClientRequest) => void;
+  /** The client of this request left. */
+  readonly onGone: (id: number) => void;
+  readonly answer: AnswerCommand;
+  /** There is something to flush: a turn is needed. */
+  readonly wake: () => void;
+}
+
+export class ClientServer implements Submitter {
+  readonly answer: AnswerCommand;
+  readonly #options: ClientServerOptions;
+  readonly #servers: Server[] = [];
+  readonly #connections = new Set<ClientConnection>();
+  readonly #underWay = new UnderWay();
+  readonly #edits = new EditRows((row) => this.#toMachine(row));
+  readonly #stalled = new Set<ClientConnection>();
+  #dirty: ClientConnection[] = [];
+  #lastSession = 0;
+  counters = { connectionsAccepted: 0, commandsAnswered: 0, stalls: 0 };
+
+  constructor(options: ClientServerOptions) {
+    this.#options = options;
+    this.answer = options.answer;
+  }
+
+  /** Throws a `UserError` if the port is taken. */
+  async listen(at: HostPort): Promise<void> {
+    await listenOn(this.#server(), at, 'clients');
+  }
+
+  async listenOnSocket(path: string, listener?: EarlyListener): Promise<void> {
+    if (listener === undefined) await listenOnSocket(this.#server(), path);
+    else this.#server(listener.serve((socket) => this.#accept(socket)));
+  }
+
+  /** TCP port for clients; undefined: none. */
+  get port(): number | undefined {
+    for (const server of this.#servers) {
+      const address = server.address();
+      if (address !== null && typeof address === 'object') return address.port;
+    }
+    return undefined;
+  }
+
+  get sessions(): ClientSession[] {
+    return [...this.#connections].map((connection) => connection.session);
+  }
+
+  get underWay(): number {
+    return this.#underWay.size;
+  }
+
+  /** Passes on the machine's answer to a request. If nobody waits for it any more it is dropped. */
+  reply(id: number, result: Result): void {
+    const request = this.#underWay.take(id);
+    if (request === undefined) return;
+    this.counters.commandsAnswered++;
+    request.take(result);
+  }
+
+  /** Gives the same answer to everything under way: the machine that knew of it is gone. */
+  replyAll(result: Result): void {
+    for (const { id } of this.#underWay.all()) this.reply(id, result);
+  }
+
+  /**
+   * Writes replies, then lets stalled connections go on while there is room. Called once in each turn. Connections have
+   * equal shares of it; those that it was too short for come first in the next. Returns the number of bytes.
+   */
+  flush(): number {
+    const dirty = this.#dirty;
+    this.#dirty = [];
+    const share = Math.max(LEAST_BYTES, Math.floor(TURN_BYTES / Math.max(1, dirty.length)));
+    let written = 0;
+    let served = 0;
+    while (served < dirty.length && written < TURN_BYTES)
+      written += (dirty[served++] as ClientConnection).flush(share);
+    if (served < dirty.length) {
+      this.#dirty = [...dirty.slice(served), ...this.#dirty];
+      this.#options.wake();
+    }
+    this.#goOn();
+    return written;
+  }
+
+  #goOn(): void {
+    for (const connection of this.#stalled) {
+      if (!this.hasRoom()) return;
+      this.#stalled.delete(connection);
+      connection.resume();
+    }
+  }
+
+  async close(): Promise<void> {
+    const closed = this.#servers.map((server) => new Promise((done) => server.close(done)));
+    for (const connection of this.#connections) connection.close();
+    await Promise.all(closed);
+  }
+
+  hasRoom(): boolean {
+    return this.#underWay.size + this.#edits.size < MAX_UNDER_WAY;
+  }
+
+  submit(request: ClientRequest): void {
+    if (request.command.f === 'edit') this.#edits.add(request);
+    else this.#toMachine(request);
+  }
+
+  #toMachine(request: ClientRequest): void {
+    this.#underWay.add(request);
+    this.#options.onRequest(request);
+  }
+
+  drop({ id }: ClientRequest): void {
+    if (this.#underWay.take(id) !== undefined) this.#options.onGone(id);
+  }
+
+  stalled(connection: ClientConnection): void {
+    this.counters.stalls++;
+    this.#stalled.add(connection);
+    this.#options.wake();
+  }
+
+  dirty(connection: ClientConnection): void {
+    this.#dirty.push(connection);
+    this.#options.wake();
+  }
+
+  closed(connection: ClientConnection): void {
+    this.#connections.delete(connection);
+    this.#stalled.delete(connection);
+    this.#options.wake();
+  }
+
+  #server(server: Server = createServer((socket) => this.#accept(socket))): Server {
+    server.maxConnections = MAX_CONNECTIONS;
+    this.#servers.push(server);
+    return server;
+  }
+
+  #accept(socket: Socket): void {
+    const address =
+      socket.remoteAddress === undefined ? 'unix' : `${socket.remoteAddress}:${socket.remotePort}`;
+    const session = newSession(++this.#lastSession, address);
+    this.counters.connectionsAccepted++;
+    this.#connections.add(new ClientConnection(socket, session, this));
+  }
+}

@@ -1,0 +1,104 @@
+import { connect } from 'node:net';
+import fc from 'fast-check';
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { encodeRequest, type Reply, ReplyParser } from '../../harness/wire/resp.ts';
+import type { Replica } from './client-answers.ts';
+import { answerCommand } from './client-commands.ts';
+import { ClientServer } from './client-server.ts';
+
+/** All that the commands here ask of a replica. */
+const replica = { status: () => ({ version: '1.0.0' }) } as Replica;
+/** Keys that were written, in order. */
+let written: string[] = [];
+let server: ClientServer;
+
+beforeAll(async () => {
+  server = new ClientServer({
+    onRequest: ({ id, command }) => {
+      written.push(command.key);
+      server.reply(id, { type: 'done' });
+    },
+    onGone: () => {},
+    answer: (session, name, args) => answerCommand(replica, session, name, args),
+    wake: () => setImmediate(() => server.flush()),
+  });
+  await server.listen({ host: '127.0.0.1', port: 0 });
+});
+afterAll(() => server.close());
+beforeEach(() => {
+  written = [];
+});
+
+/** Sends lines in one piece and returns the replies: the message of an error, `ok` for all else. */
+function say(lines: readonly string[], inline = false): Promise<string[]> {
+  const socket = connect(server.port as number, '127.0.0.1');
+  const parser = new ReplyParser();
+  const got: Reply[] = [];
+  socket.write(
+    inline
+      ? lines.map((line) => `${line}\r\n`).join('')
+      : Buffer.concat(lines.map((line) => encodeRequest(line.split(' ')))),
+  );
+  return new Promise((resolve) => {
+    socket.on('data', (piece) => {
+      parser.push(piece);
+      for (let reply = parser.next(); reply !== undefined; reply = parser.next()) got.push(reply);
+      if (got.length < lines.length) return;
+      socket.destroy();
+      resolve(got.map((r) => (r.type === 'error' ? `${r.code} ${r.message}` : 'ok')));
+    });
+  });
+}
+
+describe.each([
+  ['arrays', false],
+  ['inline commands', true],
+])('a transaction of %s', (_name, inline) => {
+  test.each(['RESP2', 'RESP3'])('is refused whole, %s', async (version) => {
+    const lines = ['SET a 1', 'MULTI', 'SET b 2', 'PING', 'NOPE', 'SET c', 'EXEC', 'SET d 4'];
+    const [, ...said] = await say([`HELLO ${version.at(-1)}`, ...lines], inline);
+    expect(written).toEqual(['a', 'd']);
+    expect(said).toEqual([
+      'ok',
+      expect.stringMatching(/^ERR there are no transactions here.*without MULTI.*pipeline/),
+      ...Array.from({ length: 4 }, () => expect.stringMatching(/^ERR not carried out.*DISCARD/)),
+      expect.stringMatching(/^EXECABORT nothing was carried out.*without MULTI/),
+      'ok',
+    ]);
+  });
+});
+
+test('DISCARD and RESET end it too, a second MULTI does not, and WATCH names the way without', async () => {
+  const said = await say([
+    ...['MULTI', 'SET a 1', 'MULTI', 'SET b 1', 'DISCARD', 'SET c 1'],
+    ...['multi', 'SET d 1', 'RESET', 'SET e 1', 'EXEC', 'DISCARD', 'WATCH k', 'UNWATCH'],
+  ]);
+  expect(written).toEqual(['c', 'e']);
+  expect(said.slice(-4)).toEqual([
+    'ERR EXEC without MULTI',
+    'ERR DISCARD without MULTI',
+    expect.stringMatching(/IFEQ/),
+    'ok',
+  ]);
+});
+
+test('whatever is sent in whatever order: a write happens where no refused MULTI is open', async () => {
+  const word = fc.constantFrom('SET', 'SET', 'MULTI', 'EXEC', 'DISCARD', 'WATCH k', 'EXEC x');
+  await fc.assert(
+    fc.asyncProperty(fc.array(word, { minLength: 1, maxLength: 30 }), async (words) => {
+      written = [];
+      const lines = words.map((w, i) => (w === 'SET' ? `SET k${i} v` : w));
+      const said = await say(lines);
+      let open = false;
+      const due: string[] = [];
+      for (const [i, w] of words.entries()) {
+        if (w === 'SET' && !open) due.push(`k${i}`);
+        if (w === 'SET') expect(said[i] === 'ok').toBe(!open);
+        if (w === 'MULTI') open = true;
+        else if (w === 'EXEC' || w === 'DISCARD') open = false;
+      }
+      expect(written).toEqual(due);
+    }),
+    { numRuns: 60 },
+  );
+});

@@ -1,0 +1,123 @@
+/** Lists, sets, hashes, sorted sets and streams on real replicas, with a redis-server as their twin. */
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { describe, expect, test } from 'vitest';
+import { cases } from '../../base/cases.case.ts';
+import { type Random, random } from '../../base/random.ts';
+import { freePorts } from '../../harness/cluster/testbed/ports.ts';
+import { COLLECTION_COMMANDS } from '../resp/collections/collections.ts';
+import type { Reply } from '../../harness/wire/resp.ts';
+import { Connection, eventually, show, startReplicas, type TestReplica } from './replicas.case.ts';
+
+const hasRedis = spawnSync('redis-server', ['--version']).status === 0;
+
+/** Requests by the kind of their key. Each capital letter is drawn from `WORDS`. */
+const FORMS = {
+  list: 'lpush V,lpush V V V,rpush V,rpush V V V,lpop,rpop,lpop N,rpop N,llen,lrange N N,lrange 0 -1,lindex N,ltrim N N',
+  set: 'sadd V,sadd V V V,srem V V,scard,sismember V,smembers,spop 0,spop 99,spop x',
+  hash: 'hset V V,hset V N V V,hset V V V,hincrby V N,hdel V V,hget V,hmget V V,hlen,hexists V,hgetall,hkeys,hvals',
+  zset:
+    'zadd S V,zadd S V S V S V,zadd S V S,zrem V V,zpopmin,zpopmax,zpopmin N,zpopmax N,zcard,zscore V,' +
+    'zrange N N,zrange 0 -1 withscores',
+  stream: 'xadd I V V,xadd I V V V V,xadd 9-* V V,xadd I V V V,xlen,xrange B B,xrange - + count N',
+  any: 'del,type,exists,get,set V,setnx V,getset V,append V,incr,strlen,getrange 0 1,mget none,set V nx get,llen x',
+};
+
+const WORDS: Readonly<Record<string, readonly string[]>> = {
+  V: ['a', 'b', 'c', 'ab', '', '7', 'é', 'x'.repeat(254), 'y'.repeat(255), 'z'.repeat(700)],
+  N: ['0', '1', '1', '2', '3', '5', '-1', '-1', '-2', '-9', '40', '1.5'],
+  S: ['0', '1', '1', '2', '-3', '2.5', '1e3', '.5', '+inf', '-inf', 'nan', 'one'],
+  I: ['0-0', '0-1', '1', '1-1', '2-5', '3-*', '4', '5-2', '7-7', '1-x'],
+  B: ['-', '-', '+', '+', '1', '2-5', '(2-5', '(3', '9', '9-1', 'x'],
+};
+
+/** Mostly of one kind, on one of two keys. */
+function requests(draw: Random, key: string): string[][] {
+  const all = Object.values(FORMS);
+  const usual = draw.pick(all.slice(0, -1));
+  return Array.from({ length: 120 }, () => {
+    const forms = draw.chance(1, 6) ? draw.pick(all) : usual;
+    const [name = '', ...words] = draw.pick(forms.split(',')).split(' ');
+    return [name, key + draw.below(2), ...words.map((word) => draw.pick(WORDS[word] ?? [word]))];
+  });
+}
+
+/** Sets and hashes have no order, and errors count by their first word: the others change with the version of Redis. */
+function told([name]: readonly string[], reply: Reply): unknown {
+  if (reply.type === 'error') return reply.code;
+  if (!/^(smembers|spop|hgetall|hkeys|hvals)$/.test(name ?? '')) return reply;
+  if (reply.type === 'map') return ['map', reply.entries.map((e) => e.map(show).join()).toSorted()];
+  if (!('items' in reply)) return reply;
+  const items = reply.items.map(show);
+  const pairs = items.flatMap((item, i) => (i % 2 === 0 ? `${item},${items[i + 1]}` : []));
+  return [reply.type, (name === 'hgetall' ? pairs : items).toSorted()];
+}
+
+async function startRedis(): Promise<AsyncDisposable & { port: number }> {
+  const [port = 0] = await freePorts('127.0.0.1', 1);
+  const args = ['--bind', '127.0.0.1', '--port', String(port), '--save', ''];
+  const server = spawn('redis-server', args, { stdio: 'ignore' });
+  const closed = once(server, 'close');
+  await eventually(async () => {
+    await using client = await Connection.open(port);
+    return (await client.say('PING')) === 'PONG';
+  });
+  const stop = async (): Promise<void> => {
+    server.kill('SIGKILL');
+    await closed;
+  };
+  return { port, [Symbol.asyncDispose]: stop };
+}
+
+/** No replica is taken for dead on a busy machine. */
+const PATIENT = ['--time-scale', '5'];
+
+test('every command on collections is among those that are compared', () => {
+  const compared = Object.values(FORMS).flatMap((forms) => forms.match(/(?<=^|,)\w+/g));
+  expect(compared).toEqual(expect.arrayContaining([...COLLECTION_COMMANDS.keys()]));
+});
+
+test.skipIf(!hasRedis).each([2, 3])(
+  'pipelined requests get the replies that Redis gives, in RESP%i',
+  async (version) => {
+    await using trio = await startReplicas(3, PATIENT);
+    await using redis = await startRedis();
+    await using ours = await Connection.open((trio.nodes[1] as TestReplica).port);
+    await using theirs = await Connection.open(redis.port);
+    for (const client of [ours, theirs]) await client.say(`HELLO ${version}`);
+    for (let seed = 0; seed < cases(40); seed++) {
+      const asked = requests(random(`${version} ${seed}`), `k${seed}:`);
+      const replies = (client: Connection): Promise<unknown[]> =>
+        Promise.all(asked.map(async (args) => told(args, await client.call(...args))));
+      const [got, expected] = await Promise.all([replies(ours), replies(theirs)]);
+      for (const [i, reply] of got.entries()) {
+        // Of wrong arguments for a key of the wrong kind, Redis mostly names the arguments.
+        if (reply === 'WRONGTYPE' && expected[i] === 'ERR') continue;
+        expect(reply, `seed ${seed}: ${asked[i]?.join(' ')}`).toEqual(expected[i]);
+      }
+    }
+  },
+  120_000,
+);
+
+describe.each(['hermes', 'raft', 'craq'])('with %s', (protocol) => {
+  test('what clients of all replicas push at once is popped once, in the order of each', async () => {
+    await using trio = await startReplicas(3, ['--protocol', protocol, ...PATIENT]);
+    const clients = await Promise.all(trio.nodes.map((node) => Connection.open(node.port)));
+    const numbers = Array.from({ length: 1500 }, (_, i) => i);
+    const fromAll = (line: (c: number, i: number) => string): Promise<string[][]> =>
+      Promise.all(clients.map((to, c) => Promise.all(numbers.map((i) => to.say(line(c, i))))));
+    const lengths = await fromAll((c, i) => `RPUSH q ${c}:${i}`);
+    const list: string[] = [];
+    for (const [c, own] of lengths.entries()) {
+      const places = own.map((length) => Number(length.slice(1)) - 1);
+      expect(places).toEqual(places.toSorted((a, b) => a - b));
+      for (const [i, place] of places.entries()) list[place] = `${c}:${i}`;
+    }
+    for (const client of clients)
+      expect(await client.say('LRANGE q 0 -1')).toBe(`[${list.join(' ')}]`);
+    expect((await fromAll(() => 'LPOP q')).flat().toSorted()).toEqual(list.toSorted());
+    expect(await clients[0]?.say('EXISTS q')).toBe(':0');
+    await Promise.all(clients.map((client) => client[Symbol.asyncDispose]()));
+  }, 120_000);
+});

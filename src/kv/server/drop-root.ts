@@ -1,0 +1,47 @@
+/**
+ * `--drop-root`: the replica gives up root before it reads its data or anything that a client sent. Node, the sources
+ * and the state directory may all lie under root's home, so it cannot simply be started as another user.
+ */
+import { chownSync, fchownSync } from 'node:fs';
+import { join } from 'node:path';
+import { makeFolder } from '../../history/make-folder.ts';
+import { EarlyListener } from './listen.ts';
+import type { ReplicaOptions } from './replica-options.ts';
+import { openForTrace } from './replica-trace.ts';
+
+const NOBODY = 65_534;
+
+/**
+ * Opens the files that only root can reach, changes to `nobody`, and returns options that refer to the open files.
+ * Returns the options unchanged if this process is not root or has no other id to change to.
+ */
+export async function dropRoot(options: ReplicaOptions): Promise<ReplicaOptions> {
+  const { dataDir, socket, tracePath } = options;
+  if (process.getuid?.() !== 0 || !handOver(dataDir)) return options;
+  const listener = socket === undefined ? undefined : await EarlyListener.open(socket);
+  const trace = tracePath === undefined ? undefined : openForTrace(tracePath);
+  if (trace !== undefined) fchownSync(trace, NOBODY, NOBODY);
+  // Paths relative to the working directory need no access to its ancestors.
+  process.chdir(dataDir);
+  process.setgid?.(NOBODY);
+  process.setuid?.(NOBODY);
+  return {
+    ...options,
+    dataDir: '.',
+    listener,
+    tracePath: trace === undefined ? undefined : `/dev/fd/${trace}`,
+    traceName: tracePath ?? join(dataDir, 'trace.jsonl'),
+  };
+}
+
+/** Fails in an ordinary user's namespace, which has one id, and for a root without capabilities. */
+function handOver(dataDir: string): boolean {
+  try {
+    process.setgroups?.([]);
+    makeFolder(dataDir, 0o700);
+    chownSync(dataDir, NOBODY, NOBODY);
+    return true;
+  } catch {
+    return false;
+  }
+}

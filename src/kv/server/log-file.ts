@@ -1,0 +1,112 @@
+/**
+ * The format of the log on disk: a frame for each group of records that were written together, with checksums over its
+ * header and its records. A last frame that is incomplete is what a crash leaves, and is cut off. Any other damage is
+ * refused.
+ *
+ * Frame: `u32 magic | u32 bytes of records | u32 crc of records | u32 count | u64 last position | u32 crc of the
+ * header`, then the records, each with its length before it.
+ */
+import { crc32 } from 'node:zlib';
+import { Reader, Writer } from '../../base/bytes.ts';
+
+const MAGIC = 0x31_67_6c_48;
+const GROUP_HEADER_BYTES = 28;
+
+/** The group of these records: header and records. `last`: position of the last one. */
+export function groupOf(records: readonly Uint8Array[], last: number): Buffer {
+  const w = new Writer(4096);
+  w.reserve(GROUP_HEADER_BYTES);
+  for (const record of records) w.bytes(record);
+  const bytes = Buffer.from(w.view());
+  bytes.writeUInt32LE(MAGIC, 0);
+  bytes.writeUInt32LE(bytes.length - GROUP_HEADER_BYTES, 4);
+  bytes.writeUInt32LE(crc32(bytes.subarray(GROUP_HEADER_BYTES)), 8);
+  bytes.writeUInt32LE(records.length, 12);
+  bytes.writeBigUInt64LE(BigInt(last), 16);
+  bytes.writeUInt32LE(crc32(bytes.subarray(0, 24)), 24);
+  return bytes;
+}
+
+export interface LogContent {
+  readonly records: readonly Buffer[];
+  /** Position of the last record; 0: none. */
+  readonly last: number;
+  /** Length of the valid part. After it there may be an incomplete frame, which has to be cut off. */
+  readonly soundBytes: number;
+  /** Set if the log is damaged before its last frame: where, and how. */
+  readonly damage?: { readonly offset: number; readonly what: string };
+}
+
+/** Reads a whole log. It accepts any bytes, and tells which part of them is valid. */
+export function readLog(bytes: Buffer): LogContent {
+  const records: Buffer[] = [];
+  let last = 0;
+  let at = 0;
+  const damaged = (what: string): LogContent => ({
+    records,
+    last,
+    soundBytes: at,
+    damage: { offset: at, what },
+  });
+  while (at < bytes.length) {
+    const header = readHeader(bytes, at);
+    if (header === undefined) {
+      if (headerBehind(bytes, at + 1)) return damaged('the header of a group is damaged');
+      break;
+    }
+    const start = at + GROUP_HEADER_BYTES;
+    const end = start + header.bytes;
+    if (end > bytes.length) break;
+    if (crc32(bytes.subarray(start, end)) !== header.crc) {
+      if (end < bytes.length) return damaged('the records of a group do not match their checksum');
+      break;
+    }
+    const group = readRecords(bytes, start, end, header.count);
+    // A group without records has no position of its own: it was written to test the disk.
+    const follows = header.last > last || (header.last === last && header.count === 0);
+    if (group === undefined || !follows) return damaged('a group that contradicts itself');
+    records.push(...group);
+    last = header.last;
+    at = end;
+  }
+  return { records, last, soundBytes: at };
+}
+
+interface Header {
+  readonly bytes: number;
+  readonly crc: number;
+  readonly count: number;
+  readonly last: number;
+}
+
+function readHeader(bytes: Buffer, at: number): Header | undefined {
+  if (at + GROUP_HEADER_BYTES > bytes.length || bytes.readUInt32LE(at) !== MAGIC) return undefined;
+  if (crc32(bytes.subarray(at, at + 24)) !== bytes.readUInt32LE(at + 24)) return undefined;
+  return {
+    bytes: bytes.readUInt32LE(at + 4),
+    crc: bytes.readUInt32LE(at + 8),
+    count: bytes.readUInt32LE(at + 12),
+    last: Number(bytes.readBigUInt64LE(at + 16)),
+  };
+}
+
+/** True: there is a valid header after `from`, so that the damage before it is not just an incomplete last frame. */
+function headerBehind(bytes: Buffer, from: number): boolean {
+  const magic = Buffer.alloc(4);
+  magic.writeUInt32LE(MAGIC);
+  for (let at = bytes.indexOf(magic, from); at >= 0; at = bytes.indexOf(magic, at + 1))
+    if (readHeader(bytes, at) !== undefined) return true;
+  return false;
+}
+
+function readRecords(
+  bytes: Buffer,
+  start: number,
+  end: number,
+  count: number,
+): Buffer[] | undefined {
+  const r = new Reader(bytes, start, end);
+  const records: Buffer[] = [];
+  while (records.length < count && !r.failed) records.push(Buffer.from(r.bytes()));
+  return r.done() ? records : undefined;
+}

@@ -1,0 +1,121 @@
+/**
+ * Shrinks a simulated failure as far as possible: every choice in the simulated world (request, delivery, timer,
+ * crash) is a step, and steps are left out as long as the same thing goes wrong.
+ */
+import type { TraceEvent } from '../../base/trace-event.ts';
+import { checkHistory } from '../../checkers/check.ts';
+import { drawSvg } from '../../base/diagram/draw-svg.ts';
+import { drawText } from '../../base/diagram/draw-text.ts';
+import type { History } from '../../history/event.ts';
+import type { Protocol } from '../protocols/protocol.ts';
+import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
+import { replay, type ReplayOptions } from '../sim/replay.ts';
+import { type FailingRun, shrink, type Shrunk } from '../sim/shrink.ts';
+import { showRun } from '../sim/show.ts';
+import { WorldTrace } from '../sim/world-trace.ts';
+import type { Failure } from '../sim/watcher.ts';
+import type { Simulated } from '../simulate/simulate-plan.ts';
+
+export interface ShrinkStepsOptions {
+  /** Bound on candidates. */
+  readonly maxTries: number;
+  /** Header of the run's history: the workload's initial value and its checks. */
+  readonly header: History['header'];
+}
+
+/** A failure in as few steps as possible, and the protocol that takes them. */
+export interface ShrunkSteps extends Shrunk {
+  readonly protocol: Protocol;
+}
+
+/**
+ * Shrinks the failure of a run that was recorded with `record`. It tries first with the data path alone, which has no
+ * views and no heartbeats, and then with the whole protocol. Undefined: steps alone do not show the failure.
+ */
+export function shrinkSteps(
+  name: string,
+  run: Pick<Simulated, 'world' | 'steps' | 'failure'>,
+  options: ShrinkStepsOptions,
+): ShrunkSteps | undefined {
+  const whole = loadProtocol(name);
+  for (const protocol of [whole?.dataPath, whole]) {
+    const shrunk = protocol && shrinkWith(protocol, run, options);
+    if (shrunk !== undefined) return { ...shrunk, protocol: protocol as Protocol };
+  }
+  return undefined;
+}
+
+function shrinkWith(
+  protocol: Protocol,
+  run: Pick<Simulated, 'world' | 'steps' | 'failure'>,
+  { maxTries, header }: ShrinkStepsOptions,
+): Shrunk | undefined {
+  const options = failureOptions(run.failure?.kind ?? 'history', header);
+  const first = replay(protocol, run.world, run.steps, options);
+  if (first.failure === undefined) return undefined;
+  if (first.failure.name !== (run.failure?.name ?? 'history')) return undefined;
+  const failing: FailingRun = { config: run.world, steps: first.applied, failure: first.failure };
+  return shrink(protocol, failing, {
+    ...options,
+    maxTries,
+    // Steps ignore clocks, so a timer that fires early could break any lease. Only failures that need the planted
+    // bugs count.
+    soundWithoutBugs: run.world.bugs.length > 0,
+  });
+}
+
+/** Options that show this kind of failure. Invariants would end the run before clients see anything. */
+export function failureOptions(
+  kind: Failure['kind'],
+  header: History['header'] = { hermes: 1 },
+): Pick<ReplayOptions, 'judge' | 'checkEvery'> {
+  return kind === 'history' ? { judge: judgeOf(header), checkEvery: 0 } : { checkEvery: 1 };
+}
+
+function judgeOf(header: History['header']): (history: History) => string | undefined {
+  return (history) => {
+    const verdict = checkHistory({ ...history, header: { ...history.header, ...header } }, {});
+    return verdict.valid === false ? verdict.anomalies[0]?.why : undefined;
+  };
+}
+
+/** Takes the steps once more, for their trace. */
+function traceOfSteps({ protocol, config, steps }: Omit<ShrunkSteps, 'tries'>): TraceEvent[] {
+  const events: TraceEvent[] = [];
+  let taken = 0;
+  const nowUs = (): number => steps[taken]?.atUs ?? 0;
+  const witness = new WorldTrace(protocol, nowUs, (event) => events.push(event));
+  replay(protocol, config, steps, { checkEvery: 0, witness, onStep: () => taken++ });
+  return events;
+}
+
+/** The steps as texts: for `parseRun`, for a terminal, for a page. */
+export interface StepFiles {
+  readonly steps: string;
+  readonly text: string;
+  readonly svg: string;
+}
+
+/** Pure: equal steps give equal files. */
+export function filesOfSteps(run: Omit<ShrunkSteps, 'tries'>): StepFiles {
+  const { protocol, config, steps, failure } = run;
+  const events = traceOfSteps(run);
+  const options = {
+    title: titleOf(protocol.name, config.bugs),
+    notes: [failure.message],
+    // The times only count the steps: clocks play no part.
+    ...(steps.every(({ atUs }, i) => atUs === i + 1) && { clock: 'steps' as const }),
+  };
+  return {
+    steps: showRun(protocol, config, steps, failureOptions(failure.kind)),
+    text: drawText(events, options),
+    svg: drawSvg(events, options),
+  };
+}
+
+/** `hermes with read-while-invalid`. */
+export function titleOf(protocol: string, bugs: readonly string[]): string {
+  const name =
+    PROTOCOL_NAMES.find((one) => loadProtocol(one)?.dataPath?.name === protocol) ?? protocol;
+  return bugs.length > 0 ? `${name} with ${bugs.join(', ')}` : name;
+}

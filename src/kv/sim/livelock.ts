@@ -1,0 +1,96 @@
+/**
+ * Detects a livelock or message storm. Simulated nodes have unlimited processor time and bandwidth, so nothing slows
+ * down a cycle of messages or timers, and a run could consume any amount of real time before its virtual time is over.
+ * The limit is counted in events, so that a seed exceeds it at the same step on every machine.
+ */
+import { count, duration, plural } from '../../base/figures.ts';
+import { nodeName } from '../../base/node-name.ts';
+import { messageText } from '../trace/tracer.ts';
+import type { Pending } from './driver.ts';
+import type { World } from './world.ts';
+
+/** Number of events over which the event rate is measured. Shorter bursts are ignored. */
+const WINDOW = 1_000_000;
+/** Number of events after an overloaded window that are classified for the report. */
+const SAMPLE = 10_000;
+/** Number of classes of events that the report lists. */
+const LISTED = 4;
+/** Events allowed per pair of nodes, for each client request and for each `TICK_US`. Protocols need about one. */
+const EVENTS_PER_PAIR = 100;
+const TICK_US = 10_000;
+
+export class LivelockDetector {
+  readonly #world: World;
+  readonly #tickUs: number;
+  #clients = 0;
+  #events = 0;
+  #requests = 0;
+  #startUs = 0;
+  /** Set once a window has exceeded the limit. */
+  #overload: string | undefined;
+  readonly #sample = new Map<string, { times: number; readonly example: string }>();
+
+  /** `timeScale` is the factor of the protocol's timers: shorter timers justify more events. */
+  constructor(world: World, timeScale: number) {
+    this.#world = world;
+    this.#tickUs = TICK_US * Math.min(1, timeScale);
+  }
+
+  addClient(): void {
+    this.#clients++;
+  }
+
+  addRequest(): void {
+    this.#requests++;
+  }
+
+  /** Counts the event that is about to run. Returns the evidence once a livelock is established. */
+  observe(event: Pending): string | undefined {
+    this.#events++;
+    if (this.#overload === undefined) {
+      if (this.#events === WINDOW) this.#closeWindow();
+      return undefined;
+    }
+    this.#classify(event);
+    return this.#events < SAMPLE ? undefined : `${this.#overload} ${this.#describeSample()}`;
+  }
+
+  #closeWindow(): void {
+    const { atUs, hosts, inFlight } = this.#world;
+    const elapsedUs = atUs - this.#startUs;
+    const unit = hosts.length * (EVENTS_PER_PAIR * hosts.length + this.#clients);
+    if (WINDOW > unit * (this.#requests + elapsedUs / this.#tickUs))
+      this.#overload =
+        `${count(WINDOW)} events ran in ${duration(elapsedUs / 1000)} of virtual time for ` +
+        `${plural(this.#requests, 'client request')}, leaving ${plural(inFlight.size, 'message')} in flight.`;
+    this.#events = 0;
+    this.#requests = 0;
+    this.#startUs = atUs;
+  }
+
+  #classify(event: Pending): void {
+    const [name, example = ''] = this.#describeEvent(event);
+    const entry = this.#sample.get(name) ?? { times: 0, example };
+    entry.times++;
+    this.#sample.set(name, entry);
+  }
+
+  #describeEvent(event: Pending): readonly [name: string, example?: string] {
+    if (typeof event === 'function') return ['callbacks of clients, disks or faults'];
+    if ('timer' in event) {
+      const armed = this.#world.hosts[event.node]?.timers.get(event.timer) === event;
+      return [armed ? `timer "${event.timer}" on ${nodeName(event.node)}` : 'cancelled timers'];
+    }
+    const { kind, key, ts, text } = messageText(this.#world.protocol, event.message);
+    const fields = [key, ts, text].filter((field) => field !== undefined).join(' ');
+    return [`${kind} from ${nodeName(event.from.id)} to ${nodeName(event.to)}`, fields];
+  }
+
+  #describeSample(): string {
+    const listed = [...this.#sample]
+      .toSorted(([, a], [, b]) => b.times - a.times)
+      .slice(0, LISTED)
+      .map(([name, { times, example }]) => `${count(times)} ${name}${example && ` (${example})`}`);
+    return `Of the next ${count(SAMPLE)} events: ${listed.join('; ')}.`;
+  }
+}

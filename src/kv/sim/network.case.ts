@@ -1,0 +1,63 @@
+/** Networks for tests. */
+import type { NodeId } from '../../base/operation.ts';
+import type { Random } from '../../base/random.ts';
+import { type Carrier, happens, type LinkLaw, Network, type Ratio } from './network.ts';
+
+export interface LossyLaw extends LinkLaw {
+  readonly loss: Ratio;
+  /** This part of the messages arrives twice, each copy with its own delay. */
+  readonly repeat: Ratio;
+}
+
+/** Nothing goes wrong: 100 µs, in order. */
+export const CALM: LossyLaw = {
+  minUs: 100,
+  spanUs: 0,
+  slow: [0, 1],
+  slowFactor: 1,
+  loss: [0, 1],
+  repeat: [0, 1],
+  ordered: true,
+};
+
+interface Link {
+  readonly law: LossyLaw;
+  readonly calm: Network;
+}
+
+/** Also loses and repeats messages, by a law of its own for each link. */
+export class LossyNetwork implements Carrier {
+  readonly #nodes: number;
+  readonly #random: Random;
+  readonly #links: readonly Link[];
+
+  /** `laws`: of the link between `from` and `to` at `from · nodes + to`. */
+  constructor(nodes: number, laws: readonly LossyLaw[], random: Random) {
+    this.#nodes = nodes;
+    this.#random = random;
+    this.#links = laws.map((law) => ({ law, calm: new Network(1, law, random) }));
+  }
+
+  cut(from: NodeId, to: NodeId): void {
+    this.#link(from, to).calm.cut(0, 0);
+  }
+
+  heal(from: NodeId, to: NodeId): void {
+    this.#link(from, to).calm.heal(0, 0);
+  }
+
+  arrival(from: NodeId, to: NodeId, nowUs: number): number | undefined {
+    const { law, calm } = this.#link(from, to);
+    const isLost = calm.isCut(0, 0) || happens(this.#random, law.loss);
+    return isLost ? undefined : calm.arrival(0, 0, nowUs);
+  }
+
+  repeatArrival(from: NodeId, to: NodeId, nowUs: number): number | undefined {
+    const { law, calm } = this.#link(from, to);
+    return happens(this.#random, law.repeat) ? calm.arrival(0, 0, nowUs) : undefined;
+  }
+
+  #link(from: NodeId, to: NodeId): Link {
+    return this.#links[from * this.#nodes + to]!;
+  }
+}

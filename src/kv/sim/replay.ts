@@ -1,0 +1,101 @@
+/** Runs a list of steps again. Steps that no longer apply are left out. */
+import type { History } from '../../history/event.ts';
+import type { Protocol } from '../protocols/protocol.ts';
+import type { Step } from './step.ts';
+import type { Failure, Watcher } from './watcher.ts';
+import { World, type WorldOptions } from './world.ts';
+import type { WorldConfig } from './world-config.ts';
+
+/** Judges a history: returns what is wrong with it, or undefined. */
+export type Judge = (history: History, world: World) => string | undefined;
+
+export interface ReplayOptions extends WorldOptions {
+  readonly judge?: Judge;
+  /** Heals everything and checks for progress. Used if `settle` is true. */
+  readonly comeToRest?: (world: World) => void;
+  /** Default false: the history is judged where the list ends. */
+  readonly settle?: boolean;
+  readonly watcher?: Watcher;
+  /** Called after each step that applied. */
+  readonly onStep?: (step: Step, world: World) => void;
+}
+
+export interface Replay {
+  readonly world: World;
+  readonly failure: Failure | undefined;
+  /** The steps that applied, up to the failure. */
+  readonly applied: readonly Step[];
+}
+
+/** Equal lists give equal worlds, whatever they were made from. */
+export function replay(
+  protocol: Protocol,
+  config: WorldConfig,
+  steps: readonly Step[],
+  options: ReplayOptions = {},
+): Replay {
+  const world = new World(protocol, config, { ...options, record: false });
+  if (options.watcher) world.watcher = options.watcher;
+  const applied: Step[] = [];
+  for (const step of steps) {
+    if (world.failure) break;
+    if (!apply(world, step)) continue;
+    applied.push(step);
+    options.onStep?.(step, world);
+  }
+  if (options.settle) options.comeToRest?.(world);
+  judge(world, options);
+  return { world, failure: world.failure, applied };
+}
+
+/** Takes a step of a list, with its time and number. False: it does not apply, apart from the time. */
+export function apply(world: World, step: Step): boolean {
+  const before = world.stepId;
+  world.atUs = Math.max(world.atUs, step.atUs);
+  world.stepId = step.id - 1;
+  const applied = take(world, step);
+  if (!applied) world.stepId = before;
+  return applied;
+}
+
+function take(world: World, step: Step): boolean {
+  switch (step.do) {
+    case 'request':
+      return world.request(step.node, step.client, step.op, step.withinUs);
+    case 'gone':
+      return world.gone(step.request);
+    case 'deliver': {
+      const envelope = world.underWay(step);
+      return envelope !== undefined && world.deliver(envelope, step.keep);
+    }
+    case 'drop': {
+      const envelope = world.underWay(step);
+      return envelope !== undefined && world.drop(envelope);
+    }
+    case 'timer': {
+      const armed = world.hosts[step.node]?.timers.get(step.timer);
+      return armed !== undefined && world.fire(armed);
+    }
+    case 'durable':
+      return world.durable(step.node);
+    case 'crash':
+    case 'crash-synced':
+      return world.crash(step.node, step.do === 'crash-synced');
+    case 'restart':
+    case 'restart-empty':
+      return world.restart(step.node, step.do === 'restart-empty');
+    case 'admin':
+      return world.admin(step.node, step.words);
+    case 'add':
+      return world.add();
+    case 'clock':
+      return world.clock(step.node, step.change, step.by);
+  }
+}
+
+/** Judges what the clients saw. */
+export function judge(world: World, options: Pick<ReplayOptions, 'judge'>): void {
+  const message = world.failure ? undefined : options.judge?.(world.ledger.history(), world);
+  if (message !== undefined)
+    world.failure = { kind: 'history', name: 'history', message, step: world.stepId };
+}

@@ -1,0 +1,390 @@
+/**
+ * A cluster of our machines in virtual time, as a `System`: it is used and disturbed like a real cluster. One thread,
+ * one seed; equal runs are equal to the last byte.
+ */
+import { nodeId, nodeName } from '../../base/node-name.ts';
+import { Writer } from '../../base/bytes.ts';
+import type { NodeId, NodeName, NodeStatus, Op, Outcome } from '../../base/operation.ts';
+import { random, type Random } from '../../base/random.ts';
+import { recordOf } from '../../base/record-of.ts';
+import { decodeValue, keyOf, type Wire } from '../codec/translate.ts';
+import { FaultEngine } from '../../harness/nemesis/engine.ts';
+import { FAULT_KINDS, type Fault, type FaultReport } from '../../harness/nemesis/fault.ts';
+import { carryOut } from '../../harness/nemesis/work.ts';
+import type { TraceEvent } from '../../base/trace-event.ts';
+import { type Protocol, timingOf } from '../protocols/protocol.ts';
+import type { Capabilities, Peek, Session, System, SystemEvent } from '../../harness/target.ts';
+import { drawSpan, type SimConditions } from './conditions.ts';
+import { Driver } from './driver.ts';
+import { FaultyNetwork } from './faulty-network.ts';
+import { LivelockDetector } from './livelock.ts';
+import { SimulatedMembers } from './simulated-members.ts';
+import { SimulatedNodes } from './simulated-nodes.ts';
+import { SimulatedPlace } from './simulated-place.ts';
+import { type Line, SimulatedSession } from './simulated-session.ts';
+import type { Failure } from './watcher.ts';
+import { World } from './world.ts';
+import type { WorldConfig } from './world-config.ts';
+import { WorldTrace } from './world-trace.ts';
+
+export interface SimOptions {
+  readonly protocol: Protocol;
+  readonly nodes: readonly NodeName[];
+  readonly seed: number;
+  readonly conditions: SimConditions;
+  readonly options: Readonly<Record<string, boolean | number>>;
+  /** Mode, by name; absent: the protocol's first. */
+  readonly mode?: string;
+  readonly bugs: readonly string[];
+  /** Scale of all timers. */
+  readonly timeScale: number;
+  readonly clientTimeoutMs: number;
+  /** Format of values; keys get the simulator's own prefix. */
+  readonly wire: Omit<Wire, 'keyPrefix'>;
+  /** The machines' invariants are checked after every this many steps; 0: never. */
+  readonly invariants: number;
+  /** True: keeps the steps of the world. */
+  readonly record: boolean;
+  /** Gets what replicas and clients do; absent: no time is spent on it. */
+  readonly trace?: ((event: TraceEvent) => void) | undefined;
+  /** Called once, when the system is stopped. */
+  readonly onStop?: (() => Promise<void>) | undefined;
+  /** Number of steps before `breathe` is called. Default 20,000. */
+  readonly stretch?: number;
+  /** Lets other work in this thread run; absent: it has to wait until the run is over. */
+  readonly breathe?: () => Promise<void>;
+}
+
+/** Deadline of a request at a replica, µs: more than any network needs, less than a client waits. */
+const OP_TIMEOUT_US = 1_000_000;
+const STRETCH = 20_000;
+/** The most virtual time until all nodes serve at the beginning, µs. */
+const READY_WITHIN_US = 10_000_000;
+/** Wall clock of all nodes at the beginning: 2026-01-01, ms since 1970. */
+const WALL_MS = 1_767_225_600_000;
+/** The most time that a node may take to report its status, µs. */
+const STATUS_WITHIN_US = 300_000;
+
+/** A simulated cluster can have every fault that makes sense for its protocol. */
+export function simCapabilities({ name, members, hasLeader }: Protocol): Capabilities {
+  return {
+    ...recordOf(FAULT_KINDS, () => true as const),
+    ...(members === undefined && { member: `the members of ${name} are fixed from the start` }),
+    ...(!hasLeader && { 'partition:leader': `no node of ${name} leads` }),
+  };
+}
+
+export class SimSystem implements System {
+  readonly capabilities: Capabilities;
+  readonly world: World;
+  /** Absent if replicas need not hold the same data: there would be nothing to compare. */
+  readonly peek?: NonNullable<System['peek']>;
+  readonly #o: SimOptions;
+  readonly #driver: Driver<FaultyNetwork>;
+  readonly #nodes: SimulatedNodes;
+  readonly #faults: FaultEngine;
+  readonly #livelock: LivelockDetector;
+  readonly #random: Random;
+  readonly #wire: Wire;
+  readonly #listeners: ((event: SystemEvent) => void)[] = [];
+  readonly #sessions = new Set<SimulatedSession>();
+  readonly #answers = new Map<number, (outcome: Outcome) => void>();
+  #clients = 0;
+  #readyUs = Infinity;
+  #failure: Failure | undefined;
+  /** The evidence of a livelock, once one is detected. */
+  #livelocked: string | undefined;
+  #finished = false;
+  #running: Promise<void> | undefined;
+  #stopped: Promise<{ readonly left: readonly string[] }> | undefined;
+
+  constructor(options: SimOptions) {
+    this.#o = options;
+    this.capabilities = simCapabilities(options.protocol);
+    if (options.protocol.converges)
+      this.peek = (node, key, done): void => this.#peek(node, key, done);
+    const of = random(options.seed).split('simulation');
+    this.#random = of.split('clients');
+    this.#wire = { ...options.wire, keyPrefix: 'k' };
+    const { invariants: checkEvery, record } = options;
+    const trace =
+      options.trace &&
+      new WorldTrace(options.protocol, (): number => this.#sinceUs(), options.trace);
+    this.world = new World(options.protocol, setupOf(options, of, this.#wire), {
+      checkEvery,
+      record,
+      history: false,
+      ...(trace && { witness: trace }),
+    });
+    const { world } = this;
+    this.#livelock = new LivelockDetector(world, options.timeScale);
+    const size = new Writer(1024);
+    const network = new FaultyNetwork({
+      conditions: options.conditions,
+      random: of.split('network'),
+      scale: options.timeScale,
+      sizeOf: (message) => {
+        size.reset();
+        options.protocol.messages.encode(message, size);
+        return FRAME_BYTES + size.length;
+      },
+      nowUs: () => world.atUs,
+    });
+    this.#driver = new Driver(world, network);
+    this.#driver.answered = (request, outcome) => {
+      this.#answers.get(request)?.(outcome);
+      this.#answers.delete(request);
+    };
+    this.#driver.event = (node, event) => {
+      const line = options.protocol.notice?.(event);
+      if (line !== undefined) this.#nodes.say(node, line);
+    };
+    this.#nodes = new SimulatedNodes({
+      driver: this.#driver,
+      conditions: options.conditions,
+      random: of.split('nodes'),
+      scale: options.timeScale,
+      onExit: (exit) => this.#tell({ type: 'exit', ...exit }),
+      onDown: (node) => this.#broken(node),
+    });
+    const members = new SimulatedMembers(this.#driver, this.#nodes);
+    this.#faults = new FaultEngine(new SimulatedPlace(this.#driver, this.#nodes, members));
+  }
+
+  get nodes(): readonly NodeName[] {
+    return this.#o.nodes;
+  }
+
+  /** A hash of everything that happened so far; equal for equal runs. */
+  get traceHash(): string {
+    return this.world.fingerprint.text;
+  }
+
+  /** Messages handed to machines so far. */
+  get messages(): number {
+    return this.#driver.delivered;
+  }
+
+  /** Runs until all nodes serve. False: they do not. */
+  ready(): boolean {
+    const { world } = this;
+    const serve = (): boolean =>
+      this.nodes.every((node) => this.#nodes.status(node)?.state === 'serving');
+    const failed = (): boolean => world.failure !== undefined || this.#livelocked !== undefined;
+    while (!serve() && world.atUs < READY_WITHIN_US && !failed())
+      this.#driver.run(world.atUs + 10_000, () => this.#detectLivelock());
+    this.#readyUs = world.atUs;
+    return serve();
+  }
+
+  nowNs(): number {
+    return this.world.atUs * 1000;
+  }
+
+  /** Time since all nodes served, µs; 0 before that, and while the world is being made. */
+  #sinceUs(): number {
+    const world = this.world as World | undefined;
+    return Math.max(0, (world?.atUs ?? 0) - this.#readyUs);
+  }
+
+  at(ns: number, fn: () => void): () => void {
+    let cancelled = false;
+    this.#driver.at(Math.max(this.world.atUs, Math.ceil(ns / 1000)), () => {
+      if (!cancelled) fn();
+    });
+    return () => void (cancelled = true);
+  }
+
+  session(node: NodeName): Session {
+    const id = idOf(node);
+    const client = this.#clients++;
+    this.#livelock.addClient();
+    const { world } = this;
+    const line: Line = {
+      nowUs: () => world.atUs,
+      at: (us, what) => this.#driver.at(us, what),
+      delayUs: () => drawSpan(this.#random, this.#o.conditions.clientUs),
+      connection: () => (this.#nodes.answers(node) ? this.#nodes.lifeOf(node) : undefined),
+      ask: (op, answered, asked) => this.#ask(id, client, op, answered, asked),
+      leave: (request) => {
+        this.#answers.delete(request);
+        this.#driver.reach(id, () => void world.gone(request));
+      },
+    };
+    const session = new SimulatedSession(node, line, this.#o.clientTimeoutMs * 1000);
+    this.#sessions.add(session);
+    return session;
+  }
+
+  inject(fault: Fault, done: (report: FaultReport) => void): void {
+    this.#soon(() => carryOut(this.#faults.inject(fault), done, fail));
+  }
+
+  undo(id: number, done: (report: FaultReport) => void): void {
+    this.#soon(() => carryOut(this.#faults.undo(id), done, fail));
+  }
+
+  status(node: NodeName, done: (status: NodeStatus | undefined) => void): void {
+    const silent = this.#nodes.isUp(node) && this.#nodes.isPaused(node);
+    const us = silent ? STATUS_WITHIN_US : this.#o.conditions.clientUs[0];
+    this.#driver.at(this.world.atUs + us, () => done(this.#nodes.status(node)));
+  }
+
+  #peek(
+    node: NodeName,
+    key: number,
+    done: (peek: Peek | { readonly error: string }) => void,
+  ): void {
+    this.#soon(() => {
+      if (!this.#nodes.answers(node)) return done({ error: `${node} does not answer` });
+      const { protocol } = this.#o;
+      const state = this.world.hosts[idOf(node)]?.state;
+      const { value, ts, state: name } = protocol.peek(state, keyOf(key, this.#wire));
+      done({ value: decodeValue(value, this.#wire), ts, state: name });
+    });
+  }
+
+  onEvent(fn: (event: SystemEvent) => void): void {
+    this.#listeners.push(fn);
+  }
+
+  /** Runs the cluster until `finish()`. */
+  run(): Promise<void> {
+    this.#running ??= this.#run();
+    return this.#running;
+  }
+
+  finish(): void {
+    this.#finished = true;
+  }
+
+  stop(): Promise<{ readonly left: readonly string[] }> {
+    this.#stopped ??= this.#stop();
+    return this.#stopped;
+  }
+
+  async #stop(): Promise<{ readonly left: readonly string[] }> {
+    this.#finished = true;
+    for (const node of this.#nodes.names) this.#nodes.remove(node);
+    await this.#o.onStop?.();
+    return { left: [] };
+  }
+
+  /** Ends the program of a node by an unplanned crash. */
+  crash(node: NodeName): void {
+    this.#nodes.crash(node, null, 'SIGKILL', 'killed');
+  }
+
+  /** Nodes that run, those that were added included. */
+  get running(): readonly NodeName[] {
+    return this.#nodes.names.filter((node) => this.#nodes.isUp(node));
+  }
+
+  /** All nodes that run or ever ran. */
+  get allNodes(): readonly NodeName[] {
+    return this.world.hosts.map(({ id }) => nodeName(id));
+  }
+
+  /** The last lines of a node's log. */
+  logOf(node: NodeName): readonly string[] {
+    return this.#nodes.logOf(node);
+  }
+
+  async #run(): Promise<void> {
+    const { stretch = STRETCH, breathe } = this.#o;
+    while (!this.#finished) {
+      for (let left = stretch; left > 0 && !this.#finished; left--) this.#step();
+      if (breathe !== undefined && !this.#finished) await breathe();
+    }
+  }
+
+  #step(): void {
+    const { world } = this;
+    if (this.#detectLivelock()) {
+      const text = this.#livelocked as string;
+      this.#tell({ type: 'broken', name: 'livelock', kind: 'livelock', text });
+      return this.finish();
+    }
+    // If nothing is left to happen, time stands still until a client or a fault adds something.
+    if (!this.#driver.step()) return;
+    if (world.failure === undefined || this.#failure !== undefined) return;
+    this.#failure = world.failure;
+    const { kind, name, message, thrown } = world.failure;
+    const stack = thrown instanceof Error ? thrown.stack : undefined;
+    const means = kind === 'invariant' ? this.#o.protocol.means?.(name, message) : undefined;
+    this.#tell({ type: 'broken', name, kind, text: stack ?? message, means });
+  }
+
+  /** Counts the next event, and returns whether a livelock has been detected. */
+  #detectLivelock(): boolean {
+    const { next } = this.#driver;
+    if (next !== undefined) this.#livelocked ??= this.#livelock.observe(next);
+    return this.#livelocked !== undefined;
+  }
+
+  /** Calls `what` after the caller has returned. */
+  #soon(what: () => void): void {
+    this.#driver.at(this.world.atUs, what);
+  }
+
+  #ask(
+    node: NodeId,
+    client: number,
+    op: Op,
+    answered: (outcome: Outcome) => void,
+    asked: (request: number | undefined) => void,
+  ): void {
+    const { world } = this;
+    this.#driver.reach(node, () => {
+      const request = world.stepId + 1;
+      this.#livelock.addRequest();
+      this.#answers.set(request, answered);
+      try {
+        if (world.request(node, client, op, OP_TIMEOUT_US)) asked(request);
+        else this.#answers.delete(request);
+      } catch (error) {
+        // A request that cannot be encoded was not carried out.
+        if (!(error instanceof TypeError)) throw error;
+        this.#answers.delete(request);
+        answered({ type: 'fail', error: error.message });
+      }
+    });
+  }
+
+  #broken(node: NodeName): void {
+    for (const session of this.#sessions) if (session.node === node) session.broken();
+  }
+
+  #tell(event: SystemEvent): void {
+    for (const fn of this.#listeners) fn(event);
+  }
+}
+
+/** Bytes for length and kind before each message on a wire. */
+const FRAME_BYTES = 5;
+
+function setupOf(options: SimOptions, of: Random, wire: Wire): WorldConfig {
+  return {
+    nodes: options.nodes.length,
+    timing: timingOf(options.protocol, options.timeScale),
+    options: options.options,
+    ...(options.mode !== undefined && { mode: options.mode }),
+    bugs: options.bugs,
+    seed: of.split('machines').below(1_000_000),
+    keys: [],
+    wire,
+    clocks: options.conditions.clocks,
+    wallMs: WALL_MS,
+  };
+}
+
+/** Carrying out a fault never rejects: errors are in its report. */
+function fail(error: unknown): never {
+  throw error;
+}
+
+function idOf(name: NodeName): NodeId {
+  const id = nodeId(name);
+  if (id === undefined) throw new Error(`there is no node ${name}`);
+  return id;
+}

@@ -1,0 +1,152 @@
+/** Plans in virtual time: equal ones give equal runs, wherever they run, and planted bugs show. */
+import { execFileSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import { describe, expect, test } from 'vitest';
+import type { TraceEvent } from '../../base/trace-event.ts';
+import { testFolder } from '../../history/folder.case.ts';
+import { loadProtocol } from '../protocols/protocols.ts';
+import { replay } from '../sim/replay.ts';
+import { makePlan } from '../../harness/plan/make-plan.ts';
+import type { PlanRequest } from '../../harness/plan/plan-request.ts';
+import { type SimulateOptions, simulatePlan } from './simulate-plan.ts';
+import { simulatedBatch } from './simulated-batch.ts';
+import { prepareTest } from '../../harness/plan/test-setup.ts';
+
+const store = testFolder();
+const REQUEST: PlanRequest = {
+  runtime: 'sim',
+  nodes: 3,
+  ops: 300,
+  nemesis: ['swarm'],
+  timeLimitS: 5,
+};
+
+async function run(seed: number, request: PlanRequest = REQUEST, options: SimulateOptions = {}) {
+  const { context } = await prepareTest(request);
+  return simulatePlan(makePlan(request, seed, context), options);
+}
+
+describe('equal plans give equal runs', () => {
+  test('to the last byte of the trace; another seed gives another', async () => {
+    const traced = async (seed: number) => {
+      const lines: string[] = [];
+      const trace = (event: TraceEvent): void => void lines.push(JSON.stringify(event));
+      const { traceHash, history } = await run(seed, REQUEST, { trace });
+      return { traceHash, history, text: lines.join('\n') };
+    };
+    const [first, again, other] = [await traced(3), await traced(3), await traced(4)];
+    expect(first.text.length).toBeGreaterThan(10_000);
+    expect(again.text === first.text, 'the same bytes').toBe(true);
+    expect(again).toEqual(first);
+    expect(other.traceHash).not.toBe(first.traceHash);
+  });
+
+  test('watched or not: traces, invariants and recorded steps change nothing', async () => {
+    const plain = await run(5, REQUEST, { invariants: 0, check: false });
+    const watched = await run(5, REQUEST, { invariants: 1, record: true, trace: () => {} });
+    expect(watched.traceHash).toBe(plain.traceHash);
+    expect(watched.history.events).toEqual(plain.history.events);
+    expect(plain.steps).toEqual([]);
+    expect(watched.steps.length).toBeGreaterThan(1000);
+  });
+
+  test('in worker threads, and under other flags of Node', { timeout: 120_000 }, async () => {
+    const never = new AbortController().signal;
+    const { seeds } = await simulatedBatch([5, 6, 7], {
+      request: REQUEST,
+      allowMissingFaults: true,
+      interrupt: never,
+      abort: never,
+    });
+    expect(seeds.map(({ seed }) => seed)).toEqual([5, 6, 7]);
+    for (const { seed, traceHash } of seeds) expect((await run(seed)).traceHash).toBe(traceHash);
+    const dev = fileURLToPath(new URL('../../../bin/dev.js', import.meta.url));
+    const flags =
+      '--runtime sim --nodes 3 --ops 300 --nemesis swarm --time-limit 5 --seed 5 --json';
+    const stdout = execFileSync(
+      process.execPath,
+      [
+        ...['--no-opt', '--random-seed=99', '--stack-size=900', dev, 'fuzz'],
+        ...[...flags.split(' '), '--store', store, '--unknown-ok'],
+      ],
+      { stdio: 'pipe' },
+    );
+    expect(JSON.parse(String(stdout))).toMatchObject({ seed: 5, traceHash: seeds[0]?.traceHash });
+  });
+});
+
+test('recorded steps, taken again, give the same world', async () => {
+  const { world, steps, figures } = await run(8, REQUEST, { record: true });
+  const protocol = loadProtocol('hermes');
+  const again = protocol && replay(protocol, world, steps, { checkEvery: 0 });
+  expect(again?.applied.length).toBe(steps.length);
+  expect(again?.world.stepId).toBe(figures.steps);
+});
+
+describe('a livelock', () => {
+  test('of duplicated messages is unknown, with the messages as evidence', async () => {
+    // The injected bug makes n4 discard acknowledged entries, so it rejects every retransmission.
+    const { verdict, figures } = await run(
+      1006,
+      {
+        runtime: 'sim',
+        protocol: 'raft',
+        bugs: ['R10'],
+        mix: 'read=480,write=320,cas=20,getset=40,add=320',
+        keys: 3,
+        opsPerKey: 50,
+        concurrency: '32',
+        nodes: 4,
+        ops: 100,
+        nemesis: ['messages:[repeat,delay]'],
+        nemesisIntervalS: 0.1,
+      },
+      { invariants: 0 },
+    );
+    expect(verdict).toMatchObject({
+      valid: 'unknown',
+      reason: 'livelock',
+      why: expect.stringMatching(/APPEND from n1 to n4 .* APPENDED from n4 to n1/),
+    });
+    expect(figures.steps).toBeLessThan(2_000_000);
+  }, 120_000);
+
+  test.each(['chunkKeys=0', 'virtualIds=0'])('or a crash is not caused by %s', async (option) => {
+    const nemesis = ['kill:one', 'messages:repeat'];
+    const { verdict, driven } = await run(1, { ...REQUEST, options: [option], nemesis });
+    expect(driven.faults.some(({ fault, bitten }) => fault.kind === 'kill' && bitten)).toBe(true);
+    expect(verdict).toMatchObject({ valid: true });
+  });
+});
+
+test('an abort stops the simulation without waiting for virtual time', async () => {
+  const reason = new Error('aborted');
+  await expect(run(1, REQUEST, { signal: AbortSignal.abort(reason) })).rejects.toBe(reason);
+  const controller = new AbortController();
+  const trace = ({ type }: TraceEvent): void => {
+    if (type === 'reply') controller.abort(reason);
+  };
+  await expect(run(1, REQUEST, { signal: controller.signal, trace })).rejects.toBe(reason);
+});
+
+test('a calm run does everything and loses nothing', async () => {
+  const { verdict, driven, history } = await run(1, { ...REQUEST, nemesis: ['none'] });
+  expect(verdict).toMatchObject({ valid: true });
+  expect(driven).toMatchObject({ notRecovered: [], notServed: [], crashes: [] });
+  expect(driven.tally.outcomes).toMatchObject({ fail: 0, info: 0 });
+  expect(history.final?.length).toBeGreaterThan(0);
+});
+
+test.each([
+  { bug: 'read-while-invalid', type: 'invariant', by: {} },
+  { bug: 'read-while-invalid', type: 'nonlinearizable', by: { invariants: 0 } },
+  { bug: 'waits-for-the-removed', type: 'stuck', by: { invariants: 0 } },
+])('$bug shows: $type', { timeout: 60_000 }, async ({ bug, type, by }) => {
+  const found: string[] = [];
+  for (let seed = 1; seed <= 40 && !found.includes(type); seed++) {
+    const request = { ...REQUEST, bugs: [bug], nemesis: ['member', 'messages'] };
+    const { verdict } = await run(seed, request, by);
+    if (verdict.valid === false) found.push(...verdict.anomalies.map((anomaly) => anomaly.type));
+  }
+  expect(found).toContain(type);
+});

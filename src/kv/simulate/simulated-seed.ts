@@ -1,0 +1,41 @@
+/** The result of one simulated seed, as plain data. */
+import { given } from '../../harness/runner/given.ts';
+import type { Simulated, SimulatedFigures } from './simulate-plan.ts';
+import type { Results, RunOutcome } from '../../harness/runner/results.ts';
+import { verdictPart } from '../../harness/runner/results.ts';
+import { againLine, type PlanRequest, type RunManner } from '../../harness/plan/plan-request.ts';
+
+/** What is kept of a seed; the names are those of `results.json`. */
+export interface SimulatedSeed extends RunOutcome, Pick<Results, 'bugs' | 'outcomes'> {
+  readonly traceHash: string;
+  readonly figures: SimulatedFigures;
+  /** Number of faults that had an effect, by kind; 0: faults of this kind were planned, and none had one. */
+  readonly bitten: Readonly<Record<string, number>>;
+}
+
+export function seedOf(
+  simulated: Simulated,
+  request: PlanRequest,
+  manner: RunManner,
+): SimulatedSeed {
+  const { plan, verdict, driven, traceHash, figures } = simulated;
+  const { valid, anomalies, reason, why } = verdictPart(verdict);
+  const bitten: Record<string, number> = {};
+  for (const { fault, bitten: bit } of driven.faults)
+    bitten[fault.kind] = (bitten[fault.kind] ?? 0) + (bit ? 1 : 0);
+  return {
+    seed: plan.seed,
+    valid,
+    anomalies,
+    ...given({ reason, why }),
+    system: plan.system,
+    workload: plan.workload.name,
+    bugs: plan.bugs,
+    durationMs: Math.round(figures.simulatedNs / 1e6),
+    outcomes: driven.tally.outcomes,
+    again: againLine(request, plan.seed, manner),
+    traceHash,
+    figures,
+    bitten,
+  };
+}

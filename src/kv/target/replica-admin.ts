@@ -1,0 +1,106 @@
+/**
+ * What a replica says to `HERMES …`, over a connection of its own. Every connection to an address first
+ * asks who is there: it may by now belong to a replica of another cluster.
+ */
+import { utf8Text } from '../../base/encodings.ts';
+import type { NetConnectOpts } from 'node:net';
+import type { NodeStatus } from '../../base/operation.ts';
+import type { NodeInfo } from '../../harness/target.ts';
+import { WrongNode } from '../../harness/wrong-node.ts';
+import type { Reply } from '../../harness/wire/resp.ts';
+import { closedIfLate } from '../../harness/target/open-socket.ts';
+import { RespClient } from '../../harness/target/resp-client.ts';
+
+/** What a replica answered with an error. */
+export class Refused extends Error {
+  /** Without the code. */
+  readonly reason: string;
+
+  constructor(code: string, reason: string) {
+    super(`${code} ${reason}`);
+    this.reason = reason;
+  }
+}
+
+/**
+ * A connection to this node of this cluster and no other. Rejects with `WrongNode` if somebody else
+ * answers there, with another error if nobody does before `signal` aborts.
+ */
+export async function connectTo(node: NodeInfo, signal: AbortSignal): Promise<RespClient> {
+  const client = await RespClient.open(addressOf(node), signal);
+  return closedIfLate(client, signal, async () => {
+    if (signal.aborted) throw new Error('nobody answered in time');
+    if (node.cluster === undefined) return client;
+    const known = verify(client, node);
+    // A socket lies in the folder of its cluster, where only a reset puts another one: what is asked
+    // meanwhile goes unanswered then, and a replica that stands still can be asked.
+    if (node.socket === undefined) await known;
+    else known.catch(() => {});
+    return client;
+  });
+}
+
+function verify(client: RespClient, node: NodeInfo): Promise<unknown> {
+  return client.request(['HERMES', 'WHO'], (reply) => {
+    const found = reply.type === 'bulk' ? whoOf(utf8Text(reply.value)) : undefined;
+    if (found?.cluster === node.cluster && found?.name === node.name) return undefined;
+    const there = found === undefined ? 'no replica of ours' : strangerOf(found, node);
+    return new WrongNode(node.name, there);
+  });
+}
+
+interface Who {
+  readonly cluster: unknown;
+  readonly name: unknown;
+}
+
+function whoOf(text: string): Who | undefined {
+  try {
+    const said: unknown = JSON.parse(text);
+    return typeof said === 'object' && said !== null ? (said as Who) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function strangerOf({ cluster, name }: Who, node: NodeInfo): string {
+  return cluster === node.cluster ? `${String(name)} of the same cluster` : 'another cluster';
+}
+
+/** Where clients of this machine reach a node. */
+function addressOf(node: NodeInfo): NetConnectOpts {
+  return node.socket === undefined ? { host: node.host, port: node.port } : { path: node.socket };
+}
+
+/** Its answer as text. Rejects with `Refused` on an error, with another when there is no answer. */
+export async function command(
+  node: NodeInfo,
+  words: readonly string[],
+  signal: AbortSignal,
+): Promise<string> {
+  const client = await connectTo(node, signal);
+  const reply = await closedIfLate(client, signal, () => client.request(words));
+  client.close();
+  return textOf(reply);
+}
+
+/** Its answer parsed as JSON. */
+export async function ask(
+  node: NodeInfo,
+  words: readonly string[],
+  signal: AbortSignal,
+): Promise<unknown> {
+  return JSON.parse(await command(node, words, signal));
+}
+
+/** Rejects when the replica does not answer before `signal` aborts. */
+export async function statusOf(node: NodeInfo, signal: AbortSignal): Promise<NodeStatus> {
+  return (await ask(node, ['HERMES', 'STATUS'], signal)) as NodeStatus;
+}
+
+function textOf(reply: Reply): string {
+  if (reply.type === 'bulk') return utf8Text(reply.value);
+  if (reply.type === 'simple') return reply.text;
+  if (reply.type === 'error') throw new Refused(reply.code, reply.message);
+  throw new Error(`a reply of type ${reply.type}`);
+}

@@ -1,0 +1,163 @@
+/** Our replica as a system under test: how it is started, when it serves, how clients talk to it. */
+import { randomBytes } from 'node:crypto';
+import { extname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { nodeNumber } from '../../base/node-name.ts';
+import { Definite, type Op } from '../../base/operation.ts';
+import { FAULTS } from './replica-faults.ts';
+import { MEMBERS, leaderOf } from './replica-members.ts';
+import { ask, connectTo, statusOf } from './replica-admin.ts';
+import { loadProtocol } from '../protocols/protocols.ts';
+import { commandOf, decodeValue, keyOf, outcomeOf, type Wire } from '../codec/translate.ts';
+import type {
+  Client,
+  NodeInfo,
+  Peek,
+  Program,
+  StartOptions,
+  Target,
+} from '../../harness/target.ts';
+import { FRAME_FORMAT } from '../../harness/wire/frames.ts';
+import { argsOf, resultOf } from '../resp/resp-command.ts';
+import { withSpec } from '../../harness/target/target-spec.ts';
+
+export interface ReplicaTargetOptions {
+  /** A name of `kv/protocols/protocols.ts`. */
+  readonly protocol: string;
+  /** Way of use, by name; absent: the protocol's first. */
+  readonly mode?: string;
+  /** Planted bugs, by name. */
+  readonly bugs?: readonly string[];
+  /** Options of the protocol. */
+  readonly options?: Readonly<Record<string, boolean | number>>;
+  /** Scale of all timers of the replicas. Default 1. */
+  readonly timeScale?: number;
+  /** Keys and values on the wire. Default: keys as they are, no filler. */
+  readonly wire?: Wire;
+  /** Folder of the traces of all replicas, `n1.trace.jsonl`, …; absent: none is written. */
+  readonly traceDir?: string;
+  /** 1: changes of state, 2: every message go to the node's log. Default 0. */
+  readonly verbose?: 0 | 1 | 2;
+}
+
+/** Behind the name of a node: the file of its trace. */
+export const NODE_TRACE = '.trace.jsonl';
+
+const PLAIN: Wire = { keyPrefix: '', elementBytes: 0, valueBytes: 0 };
+
+/** What the replicas of one cluster know each other by. */
+export interface ReplicaIdentity {
+  readonly cluster: string;
+  readonly secret: string;
+}
+
+/** An identity that no other cluster has. */
+export function newIdentity(): ReplicaIdentity {
+  return { cluster: randomBytes(8).toString('hex'), secret: randomBytes(32).toString('hex') };
+}
+
+/** The target of one cluster; without `identity` of a new one. */
+export function replicaTarget(
+  options: ReplicaTargetOptions,
+  identity: ReplicaIdentity = newIdentity(),
+): Target {
+  const wire = options.wire ?? PLAIN;
+  const protocol = loadProtocol(options.protocol);
+  const target: Target = {
+    name: options.protocol,
+    operations: protocol?.operations ?? [],
+    frames: FRAME_FORMAT,
+    program: (node, start) => replicaProgram(node, start, options, identity),
+    ready: async (node, signal) => {
+      const { state } = await statusOf(node, signal);
+      if (state !== 'serving') throw new Error(`it says "${state}"`);
+    },
+    connect: (node, signal) => connect(node, wire, signal),
+    status: statusOf,
+    ...(protocol?.hasLeader === true && { leader: leaderOf }),
+    ...(protocol?.members !== undefined && { members: MEMBERS }),
+    faults: FAULTS,
+    // Where replicas need not hold the same there is nothing to compare.
+    ...(protocol?.converges === true && {
+      peek: (node, key, signal) => peek(node, key, wire, signal),
+    }),
+  };
+  return withSpec(target, { kind: 'replica', options: { ...options } }, { ...identity });
+}
+
+function replicaProgram(
+  node: NodeInfo,
+  start: StartOptions,
+  options: ReplicaTargetOptions,
+  identity: ReplicaIdentity,
+): Program {
+  const entry = new URL(`../server/main${extname(import.meta.url)}`, import.meta.url);
+  const { host, port, peerPort } = node.listen;
+  const peers = node.peers.map((peer) => `${nodeNumber(peer.name)}=${peer.host}:${peer.port}`);
+  const args = [
+    fileURLToPath(entry),
+    `--id=${nodeNumber(node.name)}`,
+    `--protocol=${options.protocol}`,
+    `--listen=${host}:${port}`,
+    `--peer-listen=${host}:${peerPort}`,
+    `--data=${node.dataDir}`,
+    `--cluster=${identity.cluster}`,
+    '--secret-stdin',
+    '--fault-points',
+    '--drop-root',
+  ];
+  if (peers.length > 0) args.push('--peers', peers.join(','));
+  args.push('--acceptors', start.founders.map(nodeNumber).join(','));
+  if (node.socket !== undefined) args.push('--socket', node.socket);
+  if (start.bootstrap) args.push('--bootstrap');
+  if (options.timeScale !== undefined) args.push('--time-scale', String(options.timeScale));
+  if (options.mode !== undefined) args.push('--mode', options.mode);
+  if ((options.bugs?.length ?? 0) > 0) args.push('--bug', (options.bugs ?? []).join(','));
+  const chosen = Object.entries(options.options ?? {}).map(([name, value]) => `${name}=${value}`);
+  if (chosen.length > 0) args.push('--option', chosen.join(','));
+  const trace = options.traceDir && join(options.traceDir, `${node.name}${NODE_TRACE}`);
+  if (trace !== undefined) args.push('--trace', trace);
+  if (options.verbose === 1) args.push('-v');
+  if (options.verbose === 2) args.push('-vv');
+  const stdin = `${identity.secret}\n`;
+  return { command: process.execPath, args, stdin, ...(trace && { appendsTo: trace }) };
+}
+
+async function connect(node: NodeInfo, wire: Wire, signal: AbortSignal): Promise<Client> {
+  const resp = await connectTo(node, signal);
+  return {
+    closed: resp.closed,
+    close: async () => resp.close(),
+    async invoke(op) {
+      const command = commandFor(op, wire);
+      const reply = await resp.request(argsOf(command));
+      return outcomeOf(op, resultOf(command, reply), wire);
+    },
+  };
+}
+
+/** An operation that cannot be asked for was not carried out. */
+function commandFor(op: Op, wire: Wire): ReturnType<typeof commandOf> {
+  try {
+    return commandOf(op, wire);
+  } catch (error) {
+    throw new Definite((error as Error).message);
+  }
+}
+
+async function peek(node: NodeInfo, key: number, wire: Wire, signal: AbortSignal): Promise<Peek> {
+  const said = (await ask(node, ['HERMES', 'PEEK', keyOf(key, wire)], signal)) as {
+    value: { utf8?: string; b64?: string } | null;
+    ts: unknown;
+    state: string;
+  };
+  const { value, ts, state } = said;
+  const bytes =
+    value === null
+      ? null
+      : value.b64 === undefined
+        ? Buffer.from(value.utf8 ?? '', 'utf8')
+        : Buffer.from(value.b64, 'base64');
+  const printed = ts === null || typeof ts === 'string' ? ts : JSON.stringify(ts);
+  return { value: decodeValue(bytes, wire), ts: printed, state };
+}

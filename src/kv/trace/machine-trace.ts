@@ -1,0 +1,123 @@
+/**
+ * The trace of one replica, written by its host: every life, and every input with its effects. They are recorded both
+ * for people (`Tracer`) and as bytes that a fresh machine has to reproduce (`TakeAgain`).
+ */
+import { Writer } from '../../base/bytes.ts';
+import { base64Text } from '../../base/encodings.ts';
+import { nodeName } from '../../base/node-name.ts';
+import type { NodeId, NodeRef, Result } from '../../base/operation.ts';
+import type { BootRecord, TraceEvent } from '../../base/trace-event.ts';
+import type { Config, ProtocolEvent } from '../protocols/machine.ts';
+import type { Protocol, RecordCodec } from '../protocols/protocol.ts';
+import { type AnyInput, EffectsWriter, inputsOf } from './step-codec.ts';
+import { Tracer } from './tracer.ts';
+
+/** How a life begins: with the records of its log, or with a state if the trace begins in mid-life. */
+export interface Life {
+  readonly config: Config;
+  readonly incarnation: number;
+  readonly nowUs: number;
+  readonly lsn: number;
+  readonly records?: readonly Uint8Array[];
+  /** True: in the same process as the life before. */
+  readonly reborn?: boolean;
+  readonly state?: Uint8Array;
+}
+
+export interface MachineTraceOptions {
+  readonly protocol: Protocol;
+  readonly node: NodeId;
+  /** True time, µs. */
+  readonly trueUs: () => number;
+  readonly emit: (event: TraceEvent) => void;
+}
+
+/** Gets all inputs and effects of the machine. */
+export class MachineTrace extends EffectsWriter {
+  readonly #options: MachineTraceOptions;
+  readonly #tracer: Tracer;
+  readonly #inputs: RecordCodec<AnyInput>;
+  #at = 0;
+  #sends = 0;
+  #self: NodeRef = { id: 0, inc: 0 };
+
+  constructor(options: MachineTraceOptions) {
+    const { protocol, node, emit } = options;
+    super(protocol, 0);
+    this.#options = options;
+    this.#inputs = inputsOf(protocol);
+    this.#tracer = new Tracer(protocol, nodeName(node), emit);
+  }
+
+  /** Called when a life begins; its effects follow, then `end`. */
+  begin(life: Life): void {
+    const { protocol, node, emit } = this.#options;
+    this.#at = this.#options.trueUs();
+    this.#self = { id: node, inc: life.incarnation };
+    this.take(); // what a life left that ended within a step
+    emit(bootRecord(protocol, this.#at, life));
+  }
+
+  /** Called before the machine gets an input; its effects follow, then `end`. */
+  input(input: AnyInput, nowUs: number): void {
+    const at = (this.#at = this.#options.trueUs());
+    const w = new Writer(256);
+    this.#inputs.encode(input, w);
+    const bytes = base64Text(w.view());
+    this.#options.emit({ type: 'input', at, node: nodeName(this.#self.id), nowUs, bytes });
+    // The send that belongs to it is found when the traces of all replicas are merged.
+    if (input.kind === 'message') this.#tracer.receive(at, input.from.id, input.message, '');
+    else if (input.kind === 'request') this.#tracer.request(at, input.id, input.command);
+    else if (input.kind === 'timer') this.#tracer.timer(at, input.timer);
+  }
+
+  override send(to: NodeId, message: unknown, after?: number): void {
+    super.send(to, message, after);
+    const { id, inc } = this.#self;
+    this.#tracer.send(this.#at, to, message, `${nodeName(id)}.${inc}/${++this.#sends}`);
+  }
+
+  override reply(id: number, result: Result, after?: number): void {
+    super.reply(id, result, after);
+    this.#tracer.reply(this.#at, id, result);
+  }
+
+  override event(event: ProtocolEvent): void {
+    this.#tracer.event(this.#at, event);
+  }
+
+  /** Called at the end of a step. */
+  end(state: unknown): void {
+    const at = this.#at;
+    this.#tracer.end(at, state);
+    const bytes = base64Text(this.take());
+    this.#options.emit({ type: 'output', at, node: nodeName(this.#self.id), bytes });
+  }
+}
+
+function bootRecord(protocol: Protocol, at: number, life: Life): BootRecord {
+  const { self, members, acceptors, timing, options, mode, bugs, seed } = life.config;
+  return {
+    type: 'boot',
+    at,
+    node: nodeName(self),
+    protocol: protocol.name,
+    revision: protocol.revision,
+    incarnation: life.incarnation,
+    nowUs: life.nowUs,
+    lsn: life.lsn,
+    config: {
+      self,
+      members,
+      ...(acceptors && { acceptors }),
+      timing: { ...timing },
+      options,
+      ...(mode !== undefined && { mode }),
+      bugs: [...bugs],
+      ...(seed !== undefined && { seed }),
+    },
+    ...(life.reborn === true && { reborn: true }),
+    ...(life.records && { records: life.records.map(base64Text) }),
+    ...(life.state && { state: base64Text(life.state) }),
+  };
+}

@@ -1,0 +1,135 @@
+/**
+ * Encodes the inputs and effects of a machine. Equal steps give equal bytes, so a step recorded on real sockets can be
+ * compared with the same step of a fresh machine.
+ */
+import { Reader, Writer } from '../../base/bytes.ts';
+import { writeResult } from '../codec/command-codec.ts';
+import { type Form, LATIN1, UINT, struct } from '../codec/forms.ts';
+import type { NodeId, Result } from '../../base/operation.ts';
+import type { Effects, Input, ProtocolEvent } from '../protocols/machine.ts';
+import { COMMAND, recordsOf } from '../protocols/message-codec.ts';
+import type { Protocol, RecordCodec } from '../protocols/protocol.ts';
+
+export type AnyInput = Input<unknown, unknown>;
+
+/** Inputs of the machine, by their kinds. */
+export function inputsOf(protocol: Protocol): RecordCodec<AnyInput> {
+  return recordsOf<AnyInput>({
+    message: { from: struct({ id: UINT, inc: UINT }), message: messageOf(protocol) },
+    timer: { timer: LATIN1 },
+    request: { id: UINT, command: COMMAND, deadlineUs: UINT },
+    gone: { id: UINT },
+    durable: { lsn: UINT },
+    admin: { id: NEGATIVE, command: JSON_TEXT },
+  });
+}
+
+/** Hosts number the requests of administrators from −1 downward. */
+const NEGATIVE: Form<number> = { write: (w, id) => w.uint(-id), read: (r) => -r.uint() };
+
+const JSON_TEXT: Form<unknown> = {
+  write: (w, x) => w.utf8(JSON.stringify(x)),
+  read: (r) => JSON.parse(r.utf8()) as unknown,
+};
+
+function messageOf({ messages }: Protocol): Form<unknown> {
+  return {
+    write(w, message) {
+      const payload = new Writer(256);
+      w.u8(messages.encode(message, payload));
+      w.bytes(payload.view());
+    },
+    read(r) {
+      const [frame, payload] = [r.u8(), r.bytes()];
+      const message: unknown = messages.decode(frame, new Reader(payload));
+      if (message === undefined) r.failed = true;
+      return message;
+    },
+  };
+}
+
+const SEND = 1;
+const REPLY = 2;
+const APPEND = 3;
+const CHECKPOINT = 4;
+const REBORN = 5;
+const SET_TIMER = 6;
+const CANCEL_TIMER = 7;
+
+/** Records the effects of a machine. Positions of the log continue from `lsn`. */
+export class EffectsWriter implements Effects<unknown, unknown> {
+  readonly quiet = true;
+  readonly #protocol: Protocol;
+  readonly #message: Form<unknown>;
+  readonly #w = new Writer(1024);
+  #lsn: number;
+
+  constructor(protocol: Protocol, lsn: number) {
+    this.#protocol = protocol;
+    this.#message = messageOf(protocol);
+    this.#lsn = lsn;
+  }
+
+  /** Everything since the last call, in order. Valid until the next effect. */
+  take(): Uint8Array {
+    const bytes = this.#w.view();
+    this.#w.reset();
+    return bytes;
+  }
+
+  send(to: NodeId, message: unknown, after?: number): void {
+    this.#w.u8(SEND);
+    this.#w.uint(to);
+    this.#after(after);
+    this.#message.write(this.#w, message);
+  }
+
+  reply(id: number, result: Result, after?: number): void {
+    this.#w.u8(REPLY);
+    this.#w.bool(id < 0);
+    this.#w.uint(Math.abs(id));
+    this.#after(after);
+    writeResult(this.#w, result);
+  }
+
+  append(record: unknown): number {
+    this.#w.u8(APPEND);
+    this.#record(record);
+    return ++this.#lsn;
+  }
+
+  checkpoint(records: readonly unknown[]): number {
+    this.#w.u8(CHECKPOINT);
+    this.#w.uint(records.length);
+    for (const record of records) this.#record(record);
+    return ++this.#lsn;
+  }
+
+  reborn(): void {
+    this.#w.u8(REBORN);
+  }
+
+  setTimer(id: string, inUs: number): void {
+    this.#w.u8(SET_TIMER);
+    this.#w.latin1(id);
+    this.#w.uint(Math.max(0, Math.round(inUs)));
+  }
+
+  cancelTimer(id: string): void {
+    this.#w.u8(CANCEL_TIMER);
+    this.#w.latin1(id);
+  }
+
+  event(_: ProtocolEvent): void {}
+
+  #after(after: number | undefined): void {
+    this.#w.bool(after !== undefined);
+    if (after !== undefined) this.#w.uint(after);
+  }
+
+  #record(record: unknown): void {
+    const bytes = new Writer(256);
+    this.#protocol.records.encode(record, bytes);
+    this.#w.bytes(bytes.view());
+  }
+}

@@ -1,2 +1,0 @@
-/** Of its own, so that the build can put it and the compiler that it brings into one file (`bin/bundle.js`). */
-export { createJiti } from 'jiti/static';

@@ -1,0 +1,52 @@
+/** Flags of `hermes check` as text, for the field beside the file: what they say of a job. */
+import { didYouMean } from '../../../base/nearest.ts';
+import { UserError } from '../../../base/user-error.ts';
+import { columnMap } from '../../../history/formats/fields.ts';
+import { type JudgingFlags, judgedBy } from '../../../report/check-flags.ts';
+import type { CheckJob } from '../../../checkers/analyze/checked.ts';
+
+const CHOICES: Readonly<Record<string, readonly string[]>> = {
+  algorithm: ['auto', 'zones', 'frontier', 'wgl', 'linear', 'competition'],
+  independent: ['auto', 'yes', 'no'],
+  'nil-read': ['any', 'unset'],
+  'failed-cas': ['ignore', 'observed'],
+  'timed-out': ['failed', 'unknown'],
+};
+const LISTS = ['checker', 'consistency-models'];
+const SWITCHES = ['wfr-keys', 'sequential-keys', 'linearizable-keys'];
+const KNOWN = [...Object.keys(CHOICES), 'model', ...LISTS, 'init', 'map', ...SWITCHES];
+
+/** Throws a `UserError` for what is no such flag. */
+export function jobOf(path: string, text: string): CheckJob {
+  const typed = parse(text);
+  const map = typed.get('map');
+  const values = [...typed].map(([name, value]) => [name, valueOf(name, value)]);
+  const flags = { algorithm: 'auto', ...Object.fromEntries(values) } as JudgingFlags;
+  return { path, ...judgedBy(flags), map: map === undefined ? undefined : columnMap(map) };
+}
+
+/** `--name value` or `--name=value`, quoted as in a shell. */
+function parse(text: string): Map<string, string> {
+  const found = new Map<string, string>();
+  let rest = text.trim();
+  while (rest !== '') {
+    const flag = /^--([\w-]+)(?:(?:=|\s+)(?!--)('[^']*'|"[^"]*"|\S+))?\s*/.exec(rest);
+    const name = flag?.[1] ?? '';
+    if (flag === null || !KNOWN.includes(name))
+      throw new UserError(
+        `${rest.split(/\s/)[0]} says nothing here.`,
+        `${didYouMean(name, KNOWN)}There are ${KNOWN.map((known) => `--${known}`).join(', ')}.`,
+      );
+    found.set(name, (flag[2] ?? '').replace(/^(['"])(.*)\1$/s, '$2'));
+    rest = rest.slice(flag[0].length);
+  }
+  return found;
+}
+
+function valueOf(name: string, text: string): string | readonly string[] | true {
+  if (SWITCHES.includes(name)) return true;
+  if (LISTS.includes(name)) return [text];
+  const choices = CHOICES[name];
+  if (choices === undefined || choices.includes(text)) return text;
+  throw new UserError(`--${name} ${text} is no choice.`, `Choose ${choices.join(', ')}.`);
+}

@@ -1,0 +1,34 @@
+/** The worker that judges: the same script as the page's, started once more without a document. */
+import { UserError } from '../../../base/user-error.ts';
+import type { CheckProgress } from '../../../checkers/linearizable.ts';
+import { type Asked, type Judged, judgeFile } from './judge-file.ts';
+
+export type Answer =
+  | { readonly type: 'progress'; readonly progress: CheckProgress }
+  | { readonly type: 'judged'; readonly judged: Judged }
+  | { readonly type: 'page'; readonly html: string }
+  /** `hint`: what its user can do about it. */
+  | { readonly type: 'refused'; readonly message: string; readonly hint: string | undefined };
+
+const PROGRESS_MS = 100;
+
+/** Waits for files, each as an `Asked`. */
+export function listen(): void {
+  const post = (answer: Answer): void => postMessage(answer);
+  let told = 0;
+  const onProgress = (progress: CheckProgress): void => {
+    if (performance.now() - told < PROGRESS_MS) return;
+    told = performance.now();
+    post({ type: 'progress', progress });
+  };
+  addEventListener('message', ({ data }: MessageEvent<Asked>) => {
+    judgeFile(data, onProgress, (judged) => post({ type: 'judged', judged })).then(
+      (html) => post({ type: 'page', html }),
+      (error: unknown) => {
+        const { message } = error as Error;
+        const hint = error instanceof UserError ? error.hint : 'This is a mistake of hermes.';
+        post({ type: 'refused', message, hint });
+      },
+    );
+  });
+}

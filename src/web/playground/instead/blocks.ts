@@ -1,0 +1,54 @@
+/**
+ * `history/blocks.ts` in a browser: the bytes of a file that somebody dropped, block by block, unpacked where they
+ * are gzipped.
+ */
+import { type Between, EMPTY, type Take, feeding } from '../../../history/feeding.ts';
+
+const BLOCK = 1 << 20;
+const opened = new Map<string, Blob>();
+
+/** From now on the file of that name is this one. */
+export function open(name: string, file: Blob): void {
+  opened.set(name, file);
+}
+
+/** As the one that it stands for. */
+export async function eachBlock(path: string, take: Take, between?: Between): Promise<boolean> {
+  const file = opened.get(path);
+  if (file === undefined) throw Object.assign(new Error(`no file ${path}`), { code: 'ENOENT' });
+  const feed = feeding(take);
+  let read = 0;
+  for await (const block of (await isGzip(file)) ? unpacked(file) : plain(file)) {
+    if (!feed(Buffer.from(block.buffer, block.byteOffset, block.length), false)) return false;
+    read = Math.min(file.size, read + block.length);
+    between?.(read, file.size);
+  }
+  return feed(EMPTY, true);
+}
+
+async function isGzip(file: Blob): Promise<boolean> {
+  const [first, second] = new Uint8Array(await file.slice(0, 2).arrayBuffer());
+  return first === 0x1f && second === 0x8b;
+}
+
+async function* plain(file: Blob): AsyncGenerator<Uint8Array<ArrayBuffer>> {
+  for (let at = 0; at < file.size; at += BLOCK)
+    yield new Uint8Array(await file.slice(at, at + BLOCK).arrayBuffer());
+}
+
+async function* unpacked(file: Blob): AsyncGenerator<Uint8Array<ArrayBuffer>> {
+  const reader = file.stream().pipeThrough(new DecompressionStream('gzip')).getReader();
+  try {
+    for (;;) {
+      const { done, value } = await reader.read();
+      if (done) return;
+      yield value as Uint8Array<ArrayBuffer>;
+    }
+  } catch (error) {
+    throw Object.assign(new Error('its gzip is damaged', { cause: error }), {
+      code: 'Z_BUF_ERROR',
+    });
+  } finally {
+    await reader.cancel().catch(() => {});
+  }
+}

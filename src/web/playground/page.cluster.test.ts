@@ -1,0 +1,117 @@
+/** The page in a real browser: it judges as the command does, and asks the network for nothing. */
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { gzipSync } from 'node:zlib';
+import type { Browser, Page } from 'playwright-core';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { launchBrowser } from './browser.case.ts';
+import { FINDING_STORIES } from './watch/findings.ts';
+import { STORIES } from './watch/stories.ts';
+import type { CheckDocument } from '../../checkers/analyze/check-document.ts';
+
+const root = fileURLToPath(new URL('../../..', import.meta.url));
+const asked: string[] = [];
+let browser: Browser;
+let page: Page;
+
+beforeAll(async () => {
+  browser = await launchBrowser();
+  page = await browser.newPage();
+  page.on('request', (request) => asked.push(request.url()));
+  page.on('pageerror', (error) => asked.push(String(error)));
+  await page.goto(`file://${root}dist/page.html#check`);
+});
+afterAll(async () => browser?.close());
+
+/** What the page says of a file. */
+async function judged(name: string, buffer: Buffer, flags = ''): Promise<string> {
+  await page.getByLabel('Flags').fill(flags);
+  await page.locator('input[type=file]').setInputFiles({ name, mimeType: 'text/plain', buffer });
+  const report = page.frameLocator('iframe.report');
+  await page.getByText('Judged and drawn').waitFor();
+  return report.locator('main').innerText();
+}
+
+test('a wrong history is judged as the command judges it, gzipped too', async () => {
+  const file = `${root}histories/examples/write-plus-one.jsonl`;
+  const argv = ['bin/run.js', 'check', file, '--json', '--no-page'];
+  let printed = '';
+  try {
+    execFileSync(process.execPath, argv, { cwd: root, encoding: 'utf8' });
+  } catch (error) {
+    printed = (error as { stdout: string }).stdout;
+  }
+  const { anomalies } = JSON.parse(printed) as CheckDocument;
+  const text = await judged('mine.jsonl.gz', gzipSync(readFileSync(file)));
+  expect(text).toContain('invalid: key');
+  for (const { why } of anomalies) expect(text.replaceAll(/\s+/g, ' ')).toContain(why);
+  expect(text).toContain('hermes check mine.jsonl.gz');
+});
+
+/** Steps in words, up to the one that is shown. */
+const story = (): Promise<string> => page.locator('.story').innerText();
+
+test('eleven scenes stop at the step at which it went wrong', async () => {
+  await page.goto(`file://${root}dist/page.html`);
+  await page.getByLabel('Faster').click({ clickCount: 4 });
+  const stops: Record<string, number> = {};
+  for (const { about } of [...STORIES, ...FINDING_STORIES]) {
+    await page.getByRole('button', { name: about, exact: true }).click();
+    await page.getByText(/A client got a wrong answer|Here it goes wrong/).waitFor();
+    stops[about] = Number(await page.getByRole('slider', { name: 'Step' }).inputValue());
+  }
+  expect(stops).toEqual({
+    'Answered too early': 8,
+    'No real majority': 7,
+    'Reads that may be old': 11,
+    'A chain read too soon': 26,
+    F1: 12,
+    F2: 12,
+    F3: 15,
+    F4: 7,
+    F5: 27,
+    F6: 13,
+    F7: 31,
+  });
+});
+
+test('back and forward show the same states, and what is done stands in the address', async () => {
+  await page.goto(`file://${root}dist/page.html#protocol=raft&nodes=3&seed=4`);
+  await page.getByRole('button', { name: 'Pause' }).click();
+  const slider = page.getByRole('slider', { name: 'Step' });
+  const shown = async (): Promise<unknown> => [
+    await story(),
+    await page.locator('.node').evaluateAll((nodes) => nodes.map((node) => node.textContent)),
+  ];
+  await slider.fill('12');
+  const before = await shown();
+  for (const key of ['ArrowLeft', 'ArrowLeft', 'ArrowRight', 'ArrowRight'])
+    await page.locator('body').press(key);
+  expect(await shown()).toEqual(before);
+  await page.locator('.node').nth(1).press('Enter');
+  await page.getByRole('button', { name: 'Kill' }).click();
+  expect(await story()).toContain('n2 dies');
+  expect(page.url()).toContain('do=12.kill.n2');
+  await page.getByRole('button', { name: 'One step back' }).click();
+  expect(await shown()).toEqual(before);
+});
+
+test('the messages of a test of Maelstrom nodes play, too', async () => {
+  const body = { type: 'gossip', value: 7 };
+  const journal = [
+    { at: 10, type: 'send', id: 0, message: { src: 'n1', dest: 'n2', body } },
+    { at: 900, type: 'recv', id: 0 },
+  ];
+  const buffer = Buffer.from(journal.map((event) => `${JSON.stringify(event)}\n`).join(''));
+  await page.goto(`file://${root}dist/page.html#check`);
+  const file = { name: 'messages.jsonl', mimeType: 'text/plain', buffer };
+  await page.locator('input[type=file]').setInputFiles(file);
+  await page.getByText('A recorded run, step by step').waitFor();
+  await page.getByRole('slider', { name: 'Step' }).fill('2');
+  expect(await story()).toContain('n2 receives gossip 7 from n1');
+});
+
+test('nothing was asked of the network', () => {
+  expect(asked.filter((url) => !/^(file|blob|data|about):/.test(url))).toEqual([]);
+});

@@ -1,0 +1,66 @@
+/** The two things that the page does, by what stands behind the # of its address. */
+import { useEffect, useState } from 'preact/hooks';
+import { CheckView } from './check/check-view.tsx';
+import { unpackScene } from '../scene-link.ts';
+import { type Given, useGiven } from './given.ts';
+import type { Scene } from '../../kv/scene/scene.ts';
+import { sceneOfFile } from './watch/recorded.ts';
+import { WatchView } from './watch/watch-view.tsx';
+
+export function Page() {
+  const [address, setAddress] = useState(location.hash.slice(1));
+  useEffect(() => {
+    const changed = (): void => setAddress(location.hash.slice(1));
+    addEventListener('hashchange', changed);
+    return () => removeEventListener('hashchange', changed);
+  }, []);
+  const checks = address === 'check';
+  const text = useScene(address);
+  const [given, setGiven] = useState<Given>();
+  const [story, setStory] = useState<Scene>();
+  const take = (file: Given): void => {
+    void sceneOfFile(file).then((scene) => {
+      setStory(scene);
+      if (scene === undefined) setGiven(file);
+      location.hash = scene === undefined ? 'check' : '';
+    });
+  };
+  useGiven(take);
+  return (
+    <>
+      <header class="top">
+        <b>hermes</b>
+        <nav aria-label="Parts of the page">
+          <a href="#" aria-current={checks ? undefined : 'page'}>
+            Watch a store break
+          </a>
+          <a href="#check" aria-current={checks ? 'page' : undefined}>
+            Check a history
+          </a>
+        </nav>
+      </header>
+      <main>
+        {checks ? (
+          <CheckView given={given} onGive={take} />
+        ) : (
+          text !== undefined && (
+            <WatchView key={story?.told?.title ?? text} text={text} story={story} />
+          )
+        )}
+      </main>
+    </>
+  );
+}
+
+/** The scene of an address, unpacked; undefined: it is being unpacked. */
+function useScene(address: string): string | undefined {
+  const [text, setText] = useState<{ readonly of: string; readonly is: string }>();
+  useEffect(() => {
+    unpackScene(address).then(
+      (is) => setText({ of: address, is }),
+      () => setText({ of: address, is: address }),
+    );
+  }, [address]);
+  if (!address.startsWith('z=')) return address;
+  return text?.of === address ? text.is : undefined;
+}

@@ -1,0 +1,31 @@
+/** Look of the page: that of the reports, and its own controls. */
+import { PAGE_STYLE } from '../../report/html/page-style.ts';
+
+export const STYLE = [
+  PAGE_STYLE,
+  '.top{display:flex;flex-wrap:wrap;align-items:baseline;gap:4px 22px;max-width:1080px;margin:0 auto;padding:14px 20px 0}.top b{font-size:18px}.top nav{font-size:15px;margin:0}.top [aria-current]{color:var(--text);font-weight:600;text-decoration:none}',
+  'main{padding-top:16px}',
+  '.row{display:flex;flex-wrap:wrap;gap:8px 16px;align-items:center}',
+  'button,.button{display:inline-block;font-size:14px;padding:5px 14px;border:1px solid var(--view);border-radius:5px;background:var(--panel);cursor:pointer}',
+  'button:hover,.button:hover{border-color:var(--line)}.main{background:var(--line);border-color:var(--line);color:var(--page);font-weight:600}',
+  ':focus-visible,.button:focus-within{outline:2px solid var(--line);outline-offset:2px}',
+  '.button input[type=file]{position:absolute;width:1px;height:1px;opacity:0}',
+  '.drop{border:2px dashed var(--view);border-radius:10px;padding:20px 24px;margin:8px 0 18px}.drop.small{padding:10px 16px}',
+  '.flags{font-size:13px;color:var(--soft);flex:1 1 260px;display:flex;gap:8px;align-items:center}.flags input{flex:1;min-width:0;font:13px ui-monospace,"DejaVu Sans Mono",Consolas,monospace;padding:5px 8px;border:1px solid var(--view);border-radius:5px;background:var(--page);color:var(--text)}',
+  '.examples{list-style:none;display:flex;flex-wrap:wrap;gap:8px;padding:0;margin:12px 0 0}.drop.small .examples button{font-size:12.5px;padding:2px 10px}',
+  '.refused{border-left:3px solid var(--bad);padding:4px 14px}progress{width:220px;accent-color:var(--line)}',
+  '.report{display:block;border:0;width:calc(100% + 24px);margin:0 -12px;min-height:400px;background:var(--page)}',
+  '.intro h1{font-size:22px}.intro p{margin:2px 0 6px}.stories{margin:6px 0;display:flex;flex-wrap:wrap;align-items:baseline;gap:4px 6px;font-size:13px;color:var(--soft)}.stories span{margin-right:6px}.stories button{padding:2px 10px;font-size:13px;color:var(--text)}.stories [aria-pressed=true]{border-color:var(--line);box-shadow:inset 0 0 0 1px var(--line)}.setup{margin-top:22px;border-top:1px solid var(--grid);padding-top:8px}.setup h2{margin:6px 0;font-size:16px}.setup label{font-size:13px;color:var(--soft)}.setup p{margin:6px 0;max-width:none}select,input[type=number]{font:inherit;font-size:14px;padding:4px 6px;border:1px solid var(--view);border-radius:5px;background:var(--page);color:var(--text);max-width:230px}input[type=number]{width:80px}',
+  '.watch{display:grid;grid-template-columns:minmax(0,3fr) minmax(0,2fr);gap:10px 28px;align-items:start}@media(max-width:760px){.watch{grid-template-columns:minmax(0,1fr)}main,.top{padding-left:12px;padding-right:12px}}',
+  '.stage svg{display:block;min-width:0;touch-action:manipulation}.stage text{font-size:12px}',
+  '.link{cursor:pointer}.link line{stroke:var(--grid);stroke-width:2}.link .hit{stroke:transparent;stroke-width:14}.link:hover line:not(.hit){stroke:var(--line)}.link.cut line:not(.hit){stroke:var(--bad);stroke-dasharray:3 6}',
+  '.message{cursor:pointer}.message circle{fill:var(--line);stroke:var(--page);stroke-width:1.5}.message text{font-size:10.5px;fill:var(--soft);paint-order:stroke;stroke:var(--page);stroke-width:3px}.message.lost circle,.message.matters circle{fill:var(--bad)}.message.matters text{fill:var(--bad);font-weight:600}.many .message:not(:hover) text{display:none}.message:hover circle{stroke:var(--text)}',
+  '.node{cursor:pointer;outline:none}.node>circle{fill:var(--panel);stroke:var(--view);stroke-width:2.5}.node.state-V>circle{stroke:var(--good)}.node.chosen>circle,.node:focus-visible>circle{stroke:var(--line);stroke-width:4}.node.down>circle{stroke-dasharray:4 4;stroke:var(--bad);fill:var(--page)}',
+  '.node .of{font-weight:600}.node .value{font-size:17px;font-weight:600}.node .ts{font-size:10px;fill:var(--soft)}.node .client{font-size:12px;paint-order:stroke;stroke:var(--page);stroke-width:4px}.node .open{fill:var(--soft)}',
+  '.log rect{fill:var(--page);stroke:var(--view)}.log rect.committed{fill:var(--area);stroke:var(--line)}.log g text{font-size:9.5px}',
+  '.controls{margin:4px 0 10px;gap:6px}.controls input{flex:1 1 120px;min-width:80px;accent-color:var(--line)}.controls .main{min-width:78px}.speed{display:inline-flex;gap:6px;align-items:center;font-size:13px;font-variant-numeric:tabular-nums}',
+  '.panel{background:var(--panel);border-radius:6px;padding:4px 14px}.panel dl{font-size:13px;margin:6px 0;gap:0 14px}.message-row{font-size:13px}',
+  '.verdict h2{font-size:18px;margin:8px 0 4px}.verdict.bad-news{border-left:4px solid var(--bad);padding:2px 16px;background:var(--panel);border-radius:0 6px 6px 0}.verdict pre{background:var(--page);font-size:12px;max-height:5.6em;overflow:auto}',
+  '.story{padding-left:34px;margin:10px 0;font-size:13.5px}.story li::marker{color:var(--soft);font-size:12px}.story button{all:unset;cursor:pointer;display:block;padding:2px 8px;border-radius:4px;overflow-wrap:anywhere}.story button:hover{background:var(--panel)}.story [aria-current]{background:var(--panel);box-shadow:inset 3px 0 var(--line)}.story .matters button{box-shadow:inset 3px 0 var(--bad);font-weight:600}.story button:focus-visible{outline:2px solid var(--line)}',
+  '.unseen{position:absolute;width:1px;height:1px;overflow:hidden;clip-path:inset(50%)}',
+].join('\n');

@@ -1,0 +1,19 @@
+/** What is wrong with the protocol as published, as stories. The bundler puts the finished list in this place. */
+import { FINDINGS } from '../../../kv/protocols/hermes/findings.ts';
+import { namedTrace } from '../../../kv/replay/named-trace.ts';
+import { sceneOfTrace } from '../../../kv/replay/told-trace.ts';
+import { formatScene } from '../../../kv/scene/scene.ts';
+import { playScene } from '../../../kv/scene/play-scene.ts';
+import type { Story } from './stories.ts';
+
+async function findingStories(): Promise<Story[]> {
+  const stories = FINDINGS.map(async ({ id, trace }): Promise<Story[]> => {
+    const scene = sceneOfTrace(await namedTrace(trace, { rules: 'published' }));
+    if (scene === undefined) return [];
+    const wrong = playScene(scene).wrong?.frame ?? 0;
+    return [{ about: id, scene: formatScene(scene), wrong }];
+  });
+  return (await Promise.all(stories)).flat();
+}
+
+export const FINDING_STORIES: readonly Story[] = await findingStories();

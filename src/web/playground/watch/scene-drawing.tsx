@@ -1,0 +1,256 @@
+/** The drawing: nodes, the links between them, and messages, which move at the rate of the screen. */
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { cut } from '../../../base/cut.ts';
+import type { NodeName } from '../../../base/operation.ts';
+import type { Flight, Frame, NodeView } from '../../../kv/scene/frames.ts';
+import { logOf } from './log.ts';
+import { type Places, type Point, placeOf, placesOf } from './places.ts';
+import type { Play } from './use-play.ts';
+
+/** What is chosen: a node by its name, or a message by its id. */
+export type Chosen = { readonly node: NodeName } | { readonly message: string } | undefined;
+
+interface DrawingProps {
+  readonly play: Play;
+  readonly chosen: Chosen;
+  onChoose(chosen: Chosen): void;
+}
+
+export function SceneDrawing({ play, chosen, onChoose }: DrawingProps) {
+  const boxRef = useRef<HTMLDivElement>(null);
+  const width = useWidth(boxRef);
+  const frame = play.stage.frames[play.at] as Frame;
+  const names = frame.nodes.map(({ name }) => name);
+  const places = placesOf(names, width);
+  const node = chosen !== undefined && 'node' in chosen ? chosen.node : undefined;
+  return (
+    <div ref={boxRef} class="stage">
+      <svg
+        width={places.width}
+        height={places.height}
+        role="group"
+        aria-label="The cluster: choose a node to do something to it"
+      >
+        <Links places={places} names={names} frame={frame} play={play} />
+        <Messages play={play} frame={frame} places={places} onChoose={onChoose} />
+        {frame.nodes.map((view) => (
+          <Node
+            key={view.name}
+            view={view}
+            at={places.nodes.get(view.name) as Point}
+            radius={places.radius}
+            isChosen={view.name === node}
+            onChoose={() => onChoose(view.name === node ? undefined : { node: view.name })}
+          />
+        ))}
+      </svg>
+    </div>
+  );
+}
+
+function useWidth(boxRef: { readonly current: HTMLDivElement | null }): number {
+  const [width, setWidth] = useState(680);
+  useLayoutEffect(() => {
+    const box = boxRef.current;
+    if (box === null) return undefined;
+    const watch = new ResizeObserver(() => setWidth(Math.max(300, box.clientWidth)));
+    setWidth(Math.max(300, box.clientWidth));
+    watch.observe(box);
+    return () => watch.disconnect();
+  }, [boxRef]);
+  return width;
+}
+
+interface LinksProps {
+  readonly places: Places;
+  readonly names: readonly NodeName[];
+  readonly frame: Frame;
+  readonly play: Play;
+}
+
+/** A click cuts a link, or heals it. With the keyboard that is done at a node. */
+function Links({ places, names, frame, play }: LinksProps) {
+  const pairs = names.flatMap((a, i) => names.slice(i + 1).map((b) => [a, b] as const));
+  return (
+    <g aria-hidden="true">
+      {pairs.map(([a, b]) => {
+        const [from, to] = [places.nodes.get(a) as Point, places.nodes.get(b) as Point];
+        const line = { x1: from.x, y1: from.y, x2: to.x, y2: to.y };
+        const isCut = frame.cuts.has(`${a} ${b}`);
+        const [node, other] = [names.indexOf(a), names.indexOf(b)];
+        return (
+          <g
+            key={`${a} ${b}`}
+            class={isCut ? 'link cut' : 'link'}
+            onClick={() => play.perform({ do: isCut ? 'heal' : 'cut', node, other })}
+          >
+            <title>{isCut ? `Heal ${a}–${b}` : `Cut ${a}–${b}`}</title>
+            <line class="hit" {...line} />
+            <line {...line} />
+          </g>
+        );
+      })}
+    </g>
+  );
+}
+
+interface MessagesProps {
+  readonly play: Play;
+  readonly frame: Frame;
+  readonly places: Places;
+  onChoose(chosen: Chosen): void;
+}
+
+function Messages({ play, frame, places, onChoose }: MessagesProps) {
+  const groupRef = useRef<SVGGElement>(null);
+  const flying = frame.flights.filter(({ ended }) => ended === undefined || ended > play.at);
+  const now = { play, flying, places };
+  const nowRef = useRef(now);
+  useLayoutEffect(() => {
+    nowRef.current = now;
+    put(groupRef.current, now, play.move(0));
+  });
+  useEffect(() => {
+    let last = performance.now();
+    let request = 0;
+    const draw = (time: number): void => {
+      const seconds = Math.max(0, Math.min(0.25, (time - last) / 1000));
+      last = time;
+      put(groupRef.current, nowRef.current, nowRef.current.play.move(seconds));
+      request = requestAnimationFrame(draw);
+    };
+    request = requestAnimationFrame(draw);
+    return () => cancelAnimationFrame(request);
+  }, []);
+  const { wrong } = play.stage;
+  const blamed = wrong !== undefined && play.at >= wrong.frame ? wrong.frames : undefined;
+  return (
+    <g ref={groupRef} class={flying.length > MANY ? 'many' : ''} aria-hidden="true">
+      {flying.map((flight) => (
+        <Message
+          key={flight.id}
+          flight={flight}
+          matters={blamed?.has(flight.sent) === true}
+          onChoose={() => onChoose({ message: flight.id })}
+        />
+      ))}
+    </g>
+  );
+}
+
+/** Moves what is drawn to where it is now. */
+function put(
+  group: SVGGElement | null,
+  { flying, places }: { readonly flying: readonly Flight[]; readonly places: Places },
+  place: number,
+): void {
+  for (const [i, element] of [...(group?.children ?? [])].entries()) {
+    const flight = flying[i];
+    if (flight === undefined) continue;
+    const { x, y } = placeOf(flight, places, place);
+    element.setAttribute('transform', `translate(${x.toFixed(1)} ${y.toFixed(1)})`);
+  }
+}
+
+/** So many messages are drawn without their names, which are then seen when one is pointed at. */
+const MANY = 14;
+
+interface MessageProps {
+  readonly flight: Flight;
+  /** Sent in one of the steps that show what is wrong. */
+  readonly matters: boolean;
+  onChoose(): void;
+}
+
+function Message({ flight, matters, onChoose }: MessageProps) {
+  const { kind, text, from, to, lost } = flight;
+  return (
+    <g class={`message ${lost ? 'lost' : ''} ${matters ? 'matters' : ''}`} onClick={onChoose}>
+      <title>{`${kind} ${text} from ${from} to ${to}`}</title>
+      <circle r="6" />
+      <text y="-9" text-anchor="middle">
+        {kind}
+      </text>
+    </g>
+  );
+}
+
+interface NodeProps {
+  readonly view: NodeView;
+  readonly at: Point;
+  readonly radius: number;
+  readonly isChosen: boolean;
+  onChoose(): void;
+}
+
+function Node({ view, at, radius, isChosen, onChoose }: NodeProps) {
+  const { name, up, key, role, client } = view;
+  const state = key === undefined ? '' : `${key.state} ${key.ts}`;
+  const words = [name, up ? role : 'is down', key && `holds ${key.value ?? 'nothing'}`, state];
+  const asked =
+    client &&
+    `${cut(client.asked, ROOM)}${client.told === undefined ? ' …' : ` → ${cut(client.told, ROOM)}`}`;
+  return (
+    <g
+      class={`node ${up ? '' : 'down'} ${isChosen ? 'chosen' : ''} state-${key?.state ?? 'none'}`}
+      transform={`translate(${at.x.toFixed(1)} ${at.y.toFixed(1)})`}
+      role="button"
+      tabindex={0}
+      aria-pressed={isChosen}
+      aria-label={words.filter(Boolean).join(', ')}
+      onClick={onChoose}
+      onKeyDown={(event) => {
+        if (event.key !== 'Enter' && event.key !== ' ') return;
+        event.preventDefault();
+        event.stopPropagation();
+        onChoose();
+      }}
+    >
+      <circle r={radius} />
+      <text class="of" y={-radius * 0.42} text-anchor="middle">
+        {name}
+      </text>
+      <text class="value" y="6" text-anchor="middle">
+        {up ? key && (key.value ?? '–') : '✝'}
+      </text>
+      <text class="ts" y={radius * 0.55} text-anchor="middle">
+        {up ? state : 'down'}
+      </text>
+      <text
+        class={client?.told === undefined ? 'client open' : 'client'}
+        y={-radius - 7}
+        text-anchor="middle"
+      >
+        {up && asked}
+      </text>
+      <Log view={view} y={radius + 6} />
+    </g>
+  );
+}
+
+/** Letters for which there is room above a node. */
+const ROOM = 16;
+
+/** The last entries of its log, the committed ones filled, each with its term. */
+function Log({ view, y }: { readonly view: NodeView; readonly y: number }) {
+  const entries = logOf(view.lines);
+  const width = 15;
+  const left = (-entries.length * width) / 2;
+  return (
+    <g class="log">
+      {entries.map(({ index, term, committed }, i) => (
+        <g key={index} transform={`translate(${left + i * width} ${y})`}>
+          <rect width={width - 2} height="13" class={committed ? 'committed' : ''} />
+          <text x={(width - 2) / 2} y="10" text-anchor="middle">
+            {term}
+          </text>
+        </g>
+      ))}
+      {entries.length === 0 && (
+        <text class="ts" y={y + 9} text-anchor="middle">
+          {view.role}
+        </text>
+      )}
+    </g>
+  );
+}

@@ -1,0 +1,105 @@
+/** What is played: protocol, nodes, seed, rules, mistake. */
+import type { ComponentChildren } from 'preact';
+import { loadProtocol, PROTOCOL_NAMES } from '../../../kv/protocols/protocols.ts';
+import { FEWEST_NODES, MOST_NODES, type Scene } from '../../../kv/scene/scene.ts';
+
+interface SetupProps {
+  readonly scene: Scene;
+  onChange(scene: Scene): void;
+}
+
+export function Setup({ scene, onChange }: SetupProps) {
+  const protocol = loadProtocol(scene.protocol);
+  const published = protocol?.published ?? [];
+  const isPublished = published.length > 0 && published.every((bug) => scene.bugs.includes(bug));
+  const bug = isPublished ? '' : (scene.bugs[0] ?? '');
+  const nodes = scene.nodes || 3;
+  const change = (part: Partial<Scene>): void =>
+    onChange({ ...scene, nodes, acts: [], run: undefined, told: undefined, ...part });
+  const usual = protocol?.modes[0]?.name;
+  const about = protocol?.bugs.find(({ name }) => name === bug)?.breaks;
+  return (
+    <section class="setup" aria-label="What is played">
+      <h2>Play something else</h2>
+      <p class="row">
+        <Choice
+          name="Protocol"
+          value={scene.protocol}
+          onChange={(name) => change({ protocol: name, bugs: [], mode: undefined })}
+        >
+          {PROTOCOL_NAMES.map(option)}
+        </Choice>
+        <Choice name="Nodes" value={nodes} onChange={(text) => change({ nodes: Number(text) })}>
+          {Array.from({ length: MOST_NODES - FEWEST_NODES + 1 }, (_, i) =>
+            option(FEWEST_NODES + i),
+          )}
+        </Choice>
+        <label>
+          Seed{' '}
+          <input
+            type="number"
+            min={0}
+            value={scene.seed}
+            onChange={({ currentTarget }) =>
+              change({ seed: Math.max(0, Math.trunc(Number(currentTarget.value))) })
+            }
+          />
+        </label>
+        {protocol !== undefined && protocol.modes.length > 1 && (
+          <Choice
+            name="Reads"
+            value={scene.mode ?? usual}
+            onChange={(mode) => change({ mode: mode === usual ? undefined : mode })}
+          >
+            {protocol.modes.map(({ name }) => option(name))}
+          </Choice>
+        )}
+        {protocol !== undefined && (
+          <Choice
+            name="Rules"
+            value={isPublished ? PUBLISHED : bug}
+            onChange={(name) =>
+              change({ bugs: name === PUBLISHED ? published : name === '' ? [] : [name] })
+            }
+          >
+            <option value="">all kept</option>
+            {protocol.published !== undefined && option(PUBLISHED)}
+            <optgroup label="With a planted mistake">
+              {protocol.bugs.map(({ name, zoo }) => (
+                <option key={name} value={name}>{`${zoo} ${name}`}</option>
+              ))}
+            </optgroup>
+          </Choice>
+        )}
+      </p>
+      <p class="soft">
+        {protocol?.name}: {protocol?.about}.{' '}
+        {about === undefined ? '' : `Planted mistake: ${about}.`}
+      </p>
+    </section>
+  );
+}
+
+const PUBLISHED = 'as published';
+
+function option(text: string | number) {
+  return <option key={text}>{text}</option>;
+}
+
+interface ChoiceProps {
+  readonly name: string;
+  readonly value: string | number | undefined;
+  readonly children: ComponentChildren;
+  onChange(chosen: string): void;
+}
+
+function Choice({ name, value, children, onChange }: ChoiceProps) {
+  return (
+    <label>
+      {name}{' '}
+      <select value={value} onChange={({ currentTarget }) => onChange(currentTarget.value)}>
+        {children}
+      </select>
+    </label>
+  );
+}

@@ -1,0 +1,65 @@
+/** What is to be said of the answers so far. */
+import { useEffect, useState } from 'preact/hooks';
+import { capital } from '../../../base/figures.ts';
+import { packScene } from '../../scene-link.ts';
+import { formatScene } from '../../../kv/scene/scene.ts';
+import type { Play } from './use-play.ts';
+
+export function Verdict({ play }: { readonly play: Play }) {
+  const { stage, at } = play;
+  const { wrong, broken } = stage;
+  const mode = stage.protocol.modes.find(({ name }) => name === stage.scene.mode);
+  if (wrong !== undefined && at >= wrong.frame)
+    return (
+      <div class="verdict bad-news" role="alert">
+        <h2>
+          <span class="bad">✘</span>{' '}
+          {stage.scene.told === undefined ? 'A client got a wrong answer' : 'Here it goes wrong'}
+        </h2>
+        <p>{capital(wrong.why)}</p>
+        {mode !== undefined && !mode.promises.includes('linearizable') && (
+          <p class="soft">
+            These reads promise no more than {mode.promises.join(', ').replaceAll('-', ' ')}.
+          </p>
+        )}
+        <Again play={play} />
+      </div>
+    );
+  if (stage.scene.told !== undefined && wrong === undefined) return null;
+  const inside = broken !== undefined && at >= broken.frame ? broken.text : undefined;
+  return (
+    <div class="verdict">
+      <h2>
+        <span class="good">✔</span> So far every answer is right
+      </h2>
+      {inside !== undefined && <p class="soft">No client has noticed yet, but {inside}.</p>}
+    </div>
+  );
+}
+
+/** The same scene for somebody else, and in a terminal. */
+function Again({ play }: { readonly play: Play }) {
+  const [copied, setCopied] = useState(false);
+  const [packed, setPacked] = useState('');
+  const text = formatScene(play.stage.scene);
+  useEffect(() => void packScene(text).then(setPacked), [text]);
+  const line = play.stage.scene.told?.again ?? `hermes replay '${packed}'`;
+  return (
+    <>
+      <p class="row">
+        <button type="button" onClick={() => play.seek(0)}>
+          From the beginning
+        </button>
+        <button
+          type="button"
+          onClick={() => {
+            void navigator.clipboard.writeText(location.href).then(() => setCopied(true));
+          }}
+        >
+          {copied ? 'Copied' : 'Copy the link'}
+        </button>
+      </p>
+      <pre class="line">{line}</pre>
+    </>
+  );
+}

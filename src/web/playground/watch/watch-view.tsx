@@ -1,0 +1,99 @@
+/** Watch: a small cluster at work, which somebody may disturb; the page stops where a client got a wrong answer. */
+import { useEffect, useState } from 'preact/hooks';
+import { UserError } from '../../../base/user-error.ts';
+import { formatScene, parseScene, type Scene } from '../../../kv/scene/scene.ts';
+import { packScene } from '../../scene-link.ts';
+import { Controls } from './controls.tsx';
+import { ChosenPanel } from './chosen-panel.tsx';
+import { type Chosen, SceneDrawing } from './scene-drawing.tsx';
+import { Intro } from './intro.tsx';
+import { Setup } from './setup.tsx';
+import { StepList } from './step-list.tsx';
+import { STORIES } from './stories.ts';
+import { usePlay } from './use-play.ts';
+import { Verdict } from './verdict.tsx';
+
+interface WatchProps {
+  /** The scene as the address has it; empty: the first story. */
+  readonly text: string;
+  /** Instead: one that came from a file. */
+  readonly story?: Scene | undefined;
+}
+
+export function WatchView({ text, story }: WatchProps) {
+  const [{ scene, problem }] = useState(() => (story ? { scene: story } : sceneIn(text)));
+  const play = usePlay(scene, !matchMedia('(prefers-reduced-motion: reduce)').matches);
+  const [chosen, setChosen] = useState<Chosen>();
+  // A recorded run is too long for an address.
+  const written = play.stage.scene === story ? text : formatScene(play.stage.scene);
+  useEffect(() => {
+    // A newcomer's address stays short, until something is changed.
+    if (written === text || (text === '' && written === STORIES[0]?.scene)) return undefined;
+    let isOld = false;
+    void packScene(written).then((packed) => {
+      if (!isOld) history.replaceState(null, '', `#${packed}`);
+    });
+    return () => {
+      isOld = true;
+    };
+  }, [written, text]);
+  useKeys(play);
+  return (
+    <>
+      {problem !== undefined && (
+        <p class="refused" role="alert">
+          {problem}
+        </p>
+      )}
+      <Intro play={play} />
+      <div class="watch">
+        <section aria-label="The cluster">
+          <SceneDrawing play={play} chosen={chosen} onChoose={setChosen} />
+          <Controls play={play} />
+          <ChosenPanel play={play} chosen={chosen} />
+        </section>
+        <section class="told" aria-label="What happened">
+          <Verdict play={play} />
+          <StepList play={play} />
+        </section>
+      </div>
+      <Setup scene={play.stage.scene} onChange={play.begin} />
+    </>
+  );
+}
+
+function sceneIn(text: string): { scene: Scene; problem?: string } {
+  const first = parseScene(STORIES[0]?.scene ?? '');
+  if (text === '') return { scene: first };
+  try {
+    return { scene: parseScene(text) };
+  } catch (error) {
+    const { message } = error as Error;
+    const hint = error instanceof UserError ? (error.hint ?? '') : '';
+    return { scene: first, problem: `This address holds no scene: ${message} ${hint}` };
+  }
+}
+
+/** Space plays, arrows step, plus and minus change the speed. */
+function useKeys(play: ReturnType<typeof usePlay>): void {
+  useEffect(() => {
+    const press = (event: KeyboardEvent): void => {
+      const { target, key } = event;
+      if (event.ctrlKey || event.metaKey || event.altKey) return;
+      if (target instanceof HTMLInputElement || target instanceof HTMLSelectElement) return;
+      const act: Record<string, () => void> = {
+        ArrowRight: () => play.seek(play.at + 1),
+        ArrowLeft: () => play.seek(play.at - 1),
+        Home: () => play.seek(0),
+        '+': () => play.hurry(1),
+        '-': () => play.hurry(-1),
+        ...(!(target instanceof HTMLButtonElement) && { ' ': play.toggle }),
+      };
+      if (act[key] === undefined) return;
+      event.preventDefault();
+      act[key]();
+    };
+    addEventListener('keydown', press);
+    return () => removeEventListener('keydown', press);
+  });
+}

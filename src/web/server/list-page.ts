@@ -1,0 +1,142 @@
+/** The page with all runs of the store. */
+import { count, plural } from '../../base/figures.ts';
+import { pasteable } from '../../base/pasteable.ts';
+import { size } from '../../report/kept-text.ts';
+import { type Html, html } from '../../report/html/html.ts';
+import { runRow, servedPage, verdictOf } from './page-parts.ts';
+import type { StoredRun } from './stored-runs.ts';
+
+/** The search, as in the query of the page's address. */
+export interface Wanted {
+  /** Words that must all be in the row. */
+  readonly text: string;
+  readonly verdict: string;
+  readonly workload: string;
+  /** How many of the newest runs are skipped. */
+  readonly from: number;
+}
+
+export function wantedOf(query: URLSearchParams): Wanted {
+  const from = Number(query.get('from'));
+  return {
+    text: query.get('q') ?? '',
+    verdict: query.get('verdict') ?? '',
+    workload: query.get('workload') ?? '',
+    from: Number.isSafeInteger(from) && from > 0 ? from : 0,
+  };
+}
+
+const VERDICTS = ['valid', 'invalid', 'unknown', 'unjudged', 'running', 'broken'];
+
+/** The runs in whose row every word occurs. A number of up to 7 digits must be the beginning of the seed. */
+export function found(
+  runs: readonly StoredRun[],
+  { text, verdict, workload }: Wanted,
+): StoredRun[] {
+  const words = text.toLowerCase().split(/\s+/).filter(Boolean);
+  return runs.filter((run) => {
+    const said = verdictOf(run)[1].slice(2);
+    if (verdict !== '' && said !== verdict) return false;
+    if (workload !== '' && run.workload !== workload) return false;
+    const { id, what, faults, seed, broken } = run;
+    const row = [id, run.workload, what, ...faults, 'seed', said, broken].join(' ').toLowerCase();
+    return words.every((word) =>
+      /^\d{1,7}$/.test(word) ? `${seed}`.startsWith(word) : row.includes(word),
+    );
+  });
+}
+
+/** Rows of one page. */
+const SHOWN = 100;
+
+export function listPage(
+  store: string,
+  runs: readonly StoredRun[],
+  wanted: Wanted,
+  hasChecker: boolean,
+): string {
+  const fitting = found(runs, wanted);
+  const bytes = runs.reduce((sum, run) => sum + run.bytes, 0);
+  const workloads = [...new Set(runs.map(({ workload }) => workload))].toSorted();
+  return servedPage(
+    'Runs',
+    html`<header>
+        <h1>Runs</h1>
+        <p class="soft">
+          ${store} · ${plural(runs.length, 'run')},
+          ${size(bytes)}${hasChecker && html` · <a href="/page#check">check a history by hand</a>`}
+        </p>
+      </header>
+      <form role="search" class="bar" action="/">
+        <input
+          type="search"
+          name="q"
+          value="${wanted.text}"
+          placeholder="Search: workload, system, fault, seed"
+          aria-label="Search"
+          autocomplete="off"
+        />
+        ${choice('verdict', 'any verdict', VERDICTS, wanted.verdict)}
+        ${choice('workload', 'any workload', workloads, wanted.workload)}
+        <noscript><button>Search</button></noscript>
+      </form>
+      <form action="/compare">
+        <div class="bar">
+          <button data-needs="2" data-most="2">Compare two</button>
+          <button data-needs="1" formaction="/remove">Remove…</button>
+          <span class="said soft" role="status"></span>
+        </div>
+        <div id="runs" data-live>
+          ${runs.length === 0 ? noRuns(store) : tableOf(fitting, wanted)}
+        </div>
+      </form>`,
+  );
+}
+
+function choice(name: string, any: string, options: readonly string[], chosen: string): Html {
+  return html`<select name="${name}" aria-label="${name}">
+    <option value="">${any}</option>
+    ${options.map((option) =>
+      option === chosen
+        ? html`<option selected>${option}</option>`
+        : html`<option>${option}</option>`,
+    )}
+  </select>`;
+}
+
+const COLUMNS = ['', 'verdict', 'began (UTC)', 'what ran', 'faults'];
+
+function noRuns(store: string): Html {
+  return html`<p>
+      There is no run in ${store} yet. This one makes the first, and it shows here while it goes on:
+    </p>
+    <pre>${pasteable('hermes fuzz')}</pre>`;
+}
+
+function tableOf(runs: readonly StoredRun[], wanted: Wanted): Html {
+  const { from } = wanted;
+  const shown = runs.slice(from, from + SHOWN);
+  if (shown.length === 0) return html`<p>No run fits. <a href="/">Show all</a></p>`;
+  return html`<table class="runs">
+      <thead>
+        <tr>
+          ${COLUMNS.map((name) => html`<th scope="col">${name}</th>`)}
+          ${['seed', 'operations', 'folder'].map((name) => html`<th scope="col" class="n">${name}</th>`)}
+        </tr>
+      </thead>
+      <tbody>
+        ${shown.map((run) => runRow(run))}
+      </tbody>
+    </table>
+    <nav class="bar" aria-label="Pages">
+      ${from > 0 && html`<a href="${pageAt(wanted, from - SHOWN)}">← newer</a>`}
+      <span class="soft"
+        >${count(from + 1)} to ${count(from + shown.length)} of ${count(runs.length)}</span
+      >
+      ${from + SHOWN < runs.length && html`<a href="${pageAt(wanted, from + SHOWN)}">older →</a>`}
+    </nav>`;
+}
+
+function pageAt({ text, verdict, workload }: Wanted, from: number): string {
+  return `/?${new URLSearchParams({ q: text, verdict, workload, from: `${Math.max(0, from)}` })}`;
+}

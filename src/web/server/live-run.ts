@@ -1,0 +1,109 @@
+/** The progress of a run that goes on, read from its growing history. */
+import { open } from 'node:fs/promises';
+import type { HistoryEvent, NemesisEvent } from '../../history/event.ts';
+import { runFolder } from '../../history/store.ts';
+import { faultText } from '../../harness/nemesis/fault-text.ts';
+import type { Plan } from '../../harness/plan/plan.ts';
+import { readDocument } from '../../harness/runner/read-run.ts';
+
+export interface LiveLook {
+  /** Operations that were begun, and how many there will be. */
+  readonly begun: number;
+  readonly of: number;
+  readonly seconds: number;
+  readonly outcomes: Readonly<Record<Outcome, number>>;
+  /** Operations that ended, by the second in which they did. */
+  readonly perSecond: readonly number[];
+  /** Faults that are on, in words. */
+  readonly faults: readonly string[];
+}
+
+type Outcome = 'ok' | 'mismatch' | 'fail' | 'info';
+
+const PIECE_BYTES = 1 << 20;
+
+export class LiveRun {
+  readonly #path: string;
+  readonly #plan: Promise<Partial<Plan> | undefined>;
+  #at = 0;
+  #timeNs = 0;
+  #begun = 0;
+  readonly #outcomes: Record<Outcome, number> = { ok: 0, mismatch: 0, fail: 0, info: 0 };
+  readonly #perSecond: number[] = [];
+  readonly #faults = new Map<number, NemesisEvent>();
+  #reading: Promise<void> | undefined;
+
+  constructor(dir: string) {
+    const { history, plan } = runFolder(dir);
+    this.#path = history;
+    this.#plan = readDocument(plan);
+  }
+
+  /** Reads what was added to the history. Calls at the same time share one reading. */
+  async look(): Promise<LiveLook> {
+    this.#reading ??= this.#read().finally(() => (this.#reading = undefined));
+    await this.#reading;
+    const { ops = 0, nodes = [] } = (await this.#plan) ?? {};
+    const seconds = this.#timeNs / 1e9;
+    return {
+      begun: this.#begun,
+      of: ops,
+      seconds,
+      outcomes: { ...this.#outcomes },
+      perSecond: Array.from({ length: Math.floor(seconds) }, (_, i) => this.#perSecond[i] ?? 0),
+      faults: [...this.#faults.values()].map(({ f, value }) =>
+        faultText({ shape: '', params: {}, ...value, kind: f.split(' ')[1] } as never, nodes),
+      ),
+    };
+  }
+
+  async #read(): Promise<void> {
+    const file = await open(this.#path).catch(() => undefined);
+    if (file === undefined) return;
+    try {
+      for (;;) {
+        const buffer = Buffer.alloc(PIECE_BYTES);
+        const { bytesRead } = await file.read({ buffer, position: this.#at });
+        if (bytesRead === 0) return;
+        const whole = buffer.lastIndexOf(10, bytesRead - 1) + 1;
+        if (whole === 0) return;
+        this.#at += whole;
+        for (const line of buffer.toString('utf8', 0, whole).split('\n')) this.#take(line);
+      }
+    } finally {
+      await file.close();
+    }
+  }
+
+  #take(line: string): void {
+    const event = parsed(line);
+    if (event === undefined || event.process === 'final') return;
+    this.#timeNs = Math.max(this.#timeNs, event.time);
+    if (event.process === 'nemesis') return this.#takeFault(event as NemesisEvent);
+    if (event.type === 'invoke') {
+      this.#begun++;
+      return;
+    }
+    const { type, observed } = event as HistoryEvent & { readonly type: Outcome };
+    this.#outcomes[type === 'fail' && observed !== undefined ? 'mismatch' : type]++;
+    const second = Math.floor(event.time / 1e9);
+    this.#perSecond[second] = (this.#perSecond[second] ?? 0) + 1;
+  }
+
+  #takeFault(event: NemesisEvent): void {
+    if (event.f.startsWith('start ')) this.#faults.set(event.value.id, event);
+    else this.#faults.delete(event.value.id);
+  }
+}
+
+/** Undefined: the line is no event, like the first one, or is damaged. */
+function parsed(line: string): HistoryEvent | NemesisEvent | undefined {
+  try {
+    const event = JSON.parse(line) as Partial<HistoryEvent>;
+    return typeof event.time === 'number' && event.process !== undefined
+      ? (event as HistoryEvent)
+      : undefined;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,89 @@
+/** The runs of a store folder, ours and those of Jepsen and Maelstrom, as the pages show them. */
+import { open, stat } from 'node:fs/promises';
+import { join, relative, resolve, sep } from 'node:path';
+import { jepsenRuns } from '../../history/jepsen-store.ts';
+import { runsIn } from '../../history/store.ts';
+import { type KeptRun, readKept } from '../../kv/replay/kept-runs.ts';
+
+export interface StoredRun extends KeptRun {
+  /** Its path in the store, with slashes: `rmw/20261222T201357Z-2`. */
+  readonly id: string;
+  /** True: a test of Jepsen or Maelstrom. */
+  readonly foreign: boolean;
+}
+
+/** Reads each run once, and again when it has changed. */
+export class StoredRuns {
+  readonly store: string;
+  readonly #known = new Map<string, { readonly stamp: string; readonly run: StoredRun }>();
+
+  constructor(store: string) {
+    this.store = resolve(store);
+  }
+
+  /** The newest first. */
+  async all(): Promise<StoredRun[]> {
+    const foreign = new Set(await jepsenRuns(this.store));
+    const dirs = new Set([...(await runsIn(this.store)), ...foreign]);
+    for (const dir of this.#known.keys()) if (!dirs.has(dir)) this.#known.delete(dir);
+    const runs = await Promise.all([...dirs].map((dir) => this.#read(dir, foreign.has(dir))));
+    return runs.toSorted((a, b) => (a.startedAt < b.startedAt ? 1 : -1));
+  }
+
+  /** The run whose folder, or something in it, has this path in the store. */
+  async at(path: string): Promise<StoredRun | undefined> {
+    return (await this.all()).find(({ id }) => path === id || path.startsWith(`${id}/`));
+  }
+
+  async #read(dir: string, foreign: boolean): Promise<StoredRun> {
+    const stamp = await stampOf(dir);
+    const known = this.#known.get(dir);
+    if (known?.stamp === stamp && !known.run.goesOn) return known.run;
+    const kept = await readKept(dir);
+    const run: StoredRun = {
+      ...(foreign ? await asForeign(kept) : kept),
+      id: relative(this.store, dir).split(sep).join('/'),
+      foreign,
+    };
+    this.#known.set(dir, { stamp, run });
+    return run;
+  }
+}
+
+/** A text that changes when files come or go, and when results are written. */
+async function stampOf(dir: string): Promise<string> {
+  const files = ['', 'results.json', 'results.edn'].map((name) => join(dir, name));
+  const found = await Promise.all(files.map((file) => stat(file).catch(() => undefined)));
+  return found.map((file) => file?.mtimeMs ?? 0).join(' ');
+}
+
+/** Corrects what was read of a test of Jepsen, whose folder has other files than ours. */
+async function asForeign({ broken: _, ...kept }: KeptRun): Promise<KeptRun> {
+  const valid = lastVerdict(await endOf(join(kept.dir, 'results.edn')));
+  const maelstrom = await stat(join(kept.dir, 'node-logs')).catch(() => undefined);
+  const what = `a test of ${maelstrom === undefined ? 'Jepsen' : 'Maelstrom'}`;
+  return { ...kept, seed: null, what, valid, goesOn: false };
+}
+
+/** The last `:valid?` of the results is that of the test. */
+function lastVerdict(text: string): StoredRun['valid'] {
+  const [, word] = /:valid\? :?(true|false|unknown)(?![\s\S]*:valid\? )/.exec(text) ?? [];
+  return word === undefined ? null : word === 'unknown' ? word : word === 'true';
+}
+
+const END_BYTES = 8192;
+
+async function endOf(path: string): Promise<string> {
+  const file = await open(path).catch(() => undefined);
+  if (file === undefined) return '';
+  try {
+    const { size } = await file.stat();
+    const { buffer, bytesRead } = await file.read({
+      buffer: Buffer.alloc(END_BYTES),
+      position: Math.max(0, size - END_BYTES),
+    });
+    return buffer.toString('utf8', 0, bytesRead);
+  } finally {
+    await file.close();
+  }
+}

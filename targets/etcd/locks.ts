@@ -1,0 +1,71 @@
+/** Locks on etcd: a lock is a key that is attached to the lease of its owner. */
+import { Definite, type Op } from '../../src/base/operation.ts';
+import { within } from '../../src/base/within.ts';
+import type { NodeInfo } from '../../src/harness/target.ts';
+import { call, encoded, keyName, LEASE_NOT_FOUND } from './client.ts';
+
+/** This is the minimum TTL, in seconds, with etcd's default election timeout. */
+const LEASE_S = 2;
+
+/** Leases have no names, so teardown needs the IDs that were granted to each run. */
+const granted = new Map<string, string[]>();
+
+/** The locks of one client. If its keepalives are late, the client loses them without being notified. */
+export class LeaseLocks {
+  readonly #node: NodeInfo;
+  #lease: string | undefined;
+  #keepalive: NodeJS.Timeout | undefined;
+
+  constructor(node: NodeInfo) {
+    this.#node = node;
+  }
+
+  /** Throws `Definite('held')` if the lock is taken, and `Definite('not held')` if a release finds it lost. */
+  async invoke({ f, key: lock }: Op, signal: AbortSignal): Promise<null> {
+    const lease = (this.#lease ??= await this.#grant(signal));
+    const key = keyName(this.#node, lock);
+    const owner = encoded(lease);
+    const request =
+      f === 'acquire'
+        ? {
+            compare: [{ key, target: 'CREATE', create_revision: 0 }],
+            success: [{ request_put: { key, value: owner, lease } }],
+          }
+        : {
+            compare: [{ key, target: 'VALUE', value: owner }],
+            success: [{ request_delete_range: { key } }],
+          };
+    const { succeeded } = await call(this.#node, 'kv/txn', request, signal).catch(
+      (error: Error) => {
+        // The lease has expired, so the next operation needs a new one.
+        if (error.message === LEASE_NOT_FOUND) this.close();
+        throw error;
+      },
+    );
+    if (succeeded !== true) throw new Definite(f === 'acquire' ? 'held' : 'not held');
+    return null;
+  }
+
+  close(): void {
+    clearInterval(this.#keepalive);
+    this.#lease = undefined;
+  }
+
+  async #grant(signal: AbortSignal): Promise<string> {
+    const { ID = '' } = await call(this.#node, 'lease/grant', { TTL: LEASE_S }, signal);
+    within(granted, this.#node.run, () => []).push(ID);
+    const renew = (): void =>
+      void call(this.#node, 'lease/keepalive', { ID }, AbortSignal.timeout(1_000)).catch(() => {});
+    this.#keepalive = setInterval(renew, (LEASE_S * 1_000) / 4);
+    return ID;
+  }
+}
+
+/** Revokes the leases of the node's run that have not expired yet. */
+export async function revokeLeases(node: NodeInfo, signal: AbortSignal): Promise<void> {
+  for (const ID of granted.get(node.run) ?? [])
+    await call(node, 'lease/revoke', { ID }, signal).catch((error: Error) => {
+      if (error.message !== LEASE_NOT_FOUND) throw error;
+    });
+  granted.delete(node.run);
+}

@@ -1,0 +1,139 @@
+/** An etcd watch on all keys of a run. One stream serves consecutive `watch` operations. */
+import { Definite, Unavailable, type Value } from '../../src/base/operation.ts';
+import type { NodeInfo } from '../../src/harness/target.ts';
+import { post, runRange } from './client.ts';
+
+/** An operation waits this long for the first change, and then for further ones, in ms. */
+const FIRST_MS = 500;
+const MORE_MS = 50;
+
+interface WatchResponse {
+  /** The gateway sends this in place of `result` when the gRPC stream fails. */
+  readonly error?: { readonly message?: string };
+  readonly result?: {
+    readonly header?: { readonly revision: string };
+    readonly created?: boolean;
+    readonly canceled?: boolean;
+    readonly cancel_reason?: string;
+    /** The oldest available revision, if the requested one has been compacted. */
+    readonly compact_revision?: string;
+    readonly events?: readonly Event[];
+  };
+}
+
+interface Event {
+  readonly type?: 'DELETE';
+  readonly kv: { readonly key: string; readonly value?: string; readonly mod_revision: string };
+}
+
+/** A change of a key, or a progress notification, which has only a revision. */
+type Change = readonly [revision: number, key: number, value: Value] | readonly [revision: number];
+
+export class EtcdWatch {
+  readonly #node: NodeInfo;
+  #stop: AbortController | undefined;
+  /** The stream is reused only if the next operation starts at this revision. */
+  #next = 0;
+  #changes: Change[] = [];
+  #ended: Error | undefined;
+  #wake: () => void = () => {};
+
+  constructor(node: NodeInfo) {
+    this.#node = node;
+  }
+
+  /** Returns the changes from this revision on that have arrived. A watch has no effect, so every error is definite. */
+  async take(from: number): Promise<readonly Change[]> {
+    if (this.#stop === undefined || this.#ended !== undefined || this.#next !== from)
+      await this.#open(from);
+    if (this.#changes.length === 0) await this.#arrival(FIRST_MS);
+    if (this.#changes.length > 0) await this.#arrival(MORE_MS);
+    if (this.#changes.length === 0 && this.#ended !== undefined)
+      throw this.#ended instanceof Definite
+        ? this.#ended
+        : new Definite(`the watch ended: ${(this.#ended as Error).message}`);
+    const taken = this.#changes.splice(0);
+    // A lagging node may send a progress notification that is older than the requested revision.
+    this.#next = Math.max(from, (taken.at(-1)?.[0] ?? 0) + 1);
+    return taken;
+  }
+
+  close(): void {
+    this.#stop?.abort();
+  }
+
+  async #open(from: number): Promise<void> {
+    this.close();
+    const stop = new AbortController();
+    this.#stop = stop;
+    this.#ended = undefined;
+    this.#changes = [];
+    this.#next = from;
+    const request = {
+      create_request: { ...runRange(this.#node), start_revision: from, progress_notify: true },
+    };
+    const response = await post(this.#node, 'watch', request, stop.signal).catch((error: Error) => {
+      this.#ended = error;
+      throw error instanceof Definite ? error : new Unavailable(error.message);
+    });
+    this.#follow(response, stop).then(
+      () => this.#end(stop, new Error('the server closed the stream')),
+      (error: Error) => this.#end(stop, error),
+    );
+  }
+
+  async #follow({ body }: Response, stop: AbortController): Promise<void> {
+    let rest = '';
+    for await (const text of (body as ReadableStream<Uint8Array>).pipeThrough(
+      new TextDecoderStream(),
+    )) {
+      const lines = (rest + text).split('\n');
+      rest = lines.pop() ?? '';
+      for (const line of lines.filter(Boolean)) {
+        if (this.#stop === stop)
+          this.#changes.push(...changesOf(JSON.parse(line) as WatchResponse));
+      }
+      this.#wake();
+    }
+  }
+
+  #end(stop: AbortController, error: Error): void {
+    if (this.#stop !== stop) return;
+    this.#ended = error;
+    this.#wake();
+  }
+
+  #arrival(ms: number): Promise<void> {
+    if (this.#ended !== undefined) return Promise.resolve();
+    return new Promise((resolve) => {
+      const timer = setTimeout(resolve, ms);
+      this.#wake = () => {
+        clearTimeout(timer);
+        resolve();
+      };
+    });
+  }
+}
+
+/** Throws if the response ends the stream. */
+function changesOf({ result, error }: WatchResponse): readonly Change[] {
+  if (result === undefined) throw new Error(error?.message ?? 'a response has no result');
+  const {
+    header,
+    created,
+    canceled,
+    cancel_reason: why = 'canceled',
+    compact_revision: kept,
+  } = result;
+  if (canceled === true)
+    throw kept === undefined ? new Error(why) : new Definite('compacted', Number(kept));
+  if (result.events !== undefined) return result.events.map(changeOf);
+  return created === true ? [] : [[Number(header?.revision)]];
+}
+
+function changeOf({ type, kv }: Event): Change {
+  const text = (field = ''): string => Buffer.from(field, 'base64').toString();
+  const key = Number(text(kv.key).split('/').at(-1));
+  const value = type === 'DELETE' ? null : (JSON.parse(text(kv.value)) as Value);
+  return [Number(kv.mod_revision), key, value];
+}

@@ -1,0 +1,160 @@
+import { describe, expect, test } from 'vitest';
+import { outcomeOfAnswer, outcomeOfThrown } from '../../src/base/answer.ts';
+import type { Op, Outcome } from '../../src/base/operation.ts';
+import type { Document } from './bson.ts';
+import { MongoError, ServerTimes } from './mongodb-client.ts';
+import { type Concerns, invokeMongo } from './mongodb-operations.ts';
+
+const STRICT: Concerns = { database: 'd', run: 'r', read: 'linearizable', write: 'majority' };
+const CHANGED = { value: null, lastErrorObject: { n: 1 } };
+const TRANSIENT = ['TransientTransactionError'];
+
+/** Answers by the first word of a command; what was asked is kept. */
+function server(answers: Readonly<Record<string, Document | Error>> = {}) {
+  const asked: Document[] = [];
+  return {
+    asked,
+    closed: false,
+    nextTxnNumber: () => 7n,
+    times: new ServerTimes(),
+    async ask(command: Document): Promise<Document> {
+      asked.push(command);
+      const answer = answers[Object.keys(command)[0] as string] ?? CHANGED;
+      if (answer instanceof Error) throw answer;
+      return answer;
+    },
+    close() {
+      this.closed = true;
+    },
+  };
+}
+
+function found(...firstBatch: Document[]): Document {
+  return { cursor: { firstBatch } };
+}
+
+function ask(client: ReturnType<typeof server>, op: Op, concerns = STRICT): Promise<Outcome> {
+  return invokeMongo(client, concerns, op).then(
+    (value) => outcomeOfAnswer(op, value),
+    (error: unknown) => outcomeOfThrown(op, error),
+  );
+}
+
+const read: Op = { f: 'read', key: 1, value: null };
+const write: Op = { f: 'write', key: 1, value: 5 };
+const txn: Op = {
+  f: 'txn',
+  key: 0,
+  value: [
+    ['r', 3, null],
+    ['append', 4, 2],
+  ],
+};
+
+test('a key is a document, and absent until it is written', async () => {
+  expect(await ask(server({ find: found() }), read)).toEqual({ type: 'ok', value: null });
+  expect(await ask(server({ find: found({ value: 7 }) }), read)).toMatchObject({ value: 7 });
+  expect(await ask(server({ find: found({ value: [7, 9] }) }), read)).toMatchObject({
+    value: [7, 9],
+  });
+});
+
+test('reads and writes say what they ask for', async () => {
+  const client = server({ find: found() });
+  await ask(client, read);
+  await ask(client, write);
+  await ask(client, write, { ...STRICT, write: 1 });
+  expect(client.asked).toMatchObject([
+    { readConcern: { level: 'linearizable' } },
+    { writeConcern: { w: 'majority' } },
+    { writeConcern: { w: 1 } },
+  ]);
+});
+
+test('getset answers with the old value, add with the sum, append with nothing', async () => {
+  const client = server({ findAndModify: { ...CHANGED, value: { value: 3 } } });
+  expect(await ask(client, { ...write, f: 'getset' })).toEqual({ type: 'ok', value: 5, result: 3 });
+  expect(await ask(client, { ...write, f: 'add' })).toEqual({ type: 'ok', value: 5, result: 3 });
+  expect(await ask(client, { ...write, f: 'append' })).toEqual({ type: 'ok', value: 5 });
+});
+
+test('a compare-and-set that finds another value changes nothing', async () => {
+  const cas: Op = { f: 'cas', key: 1, value: [1, 2] };
+  const client = server({ findAndModify: { value: null, lastErrorObject: { n: 0 } } });
+  expect(await ask(client, cas)).toEqual({ type: 'fail', error: 'mismatch' });
+  expect(client.asked[0]).toMatchObject({ query: { value: 1 }, upsert: false });
+  const there = server({ findAndModify: new MongoError({ errmsg: 'duplicate', code: 11_000 }) });
+  expect(await ask(there, { ...cas, value: [null, 2] })).toEqual({
+    type: 'fail',
+    error: 'mismatch',
+  });
+  expect(there.asked[0]).toMatchObject({ query: { value: null }, upsert: true });
+});
+
+test('a transaction is one, and answers with what it read', async () => {
+  const client = server({ find: found({ value: [1] }) });
+  expect(await ask(client, txn)).toEqual({
+    type: 'ok',
+    value: [
+      ['r', 3, [1]],
+      ['append', 4, 2],
+    ],
+  });
+  const [first, second, commit] = client.asked;
+  expect(first).toMatchObject({ startTransaction: true, readConcern: { level: 'snapshot' } });
+  expect(second).not.toHaveProperty('startTransaction');
+  expect(commit).toMatchObject({ commitTransaction: 1, writeConcern: { w: 'majority' } });
+  expect(client.asked.map(({ txnNumber }) => txnNumber)).toEqual([7n, 7n, 7n]);
+});
+
+describe('errors', () => {
+  const lost = new Error('connection lost: reset');
+  const failure = (code: number, errorLabels: string[] = []): MongoError =>
+    new MongoError({ errmsg: 'text', codeName: 'Name', code, errorLabels });
+  const text = 'Name: text';
+  const atCommit = 'commitTransaction failed:';
+  test.each([
+    ['a lost write is indeterminate', write, { findAndModify: lost }, 'info', lost.message],
+    ['so is an interrupted one', write, { findAndModify: failure(11_602) }, 'info', text],
+    [
+      'a secondary rejects a write',
+      write,
+      { findAndModify: failure(10_107) },
+      'fail',
+      `NOTSERVING ${text}`,
+    ],
+    [
+      'any error before the commit is definite',
+      txn,
+      { findAndModify: lost },
+      'fail',
+      `NOTSERVING ${lost.message}`,
+    ],
+    ['a write conflict', txn, { findAndModify: failure(112, TRANSIENT) }, 'fail', 'conflict'],
+    [
+      'a transient commit error is definite',
+      txn,
+      { commitTransaction: failure(251, TRANSIENT) },
+      'fail',
+      text,
+    ],
+    [
+      'a lost commit is indeterminate',
+      txn,
+      { commitTransaction: lost },
+      'info',
+      `${atCommit} ${lost.message}`,
+    ],
+    [
+      'so is one without the label',
+      txn,
+      { commitTransaction: failure(10_107) },
+      'info',
+      `${atCommit} ${text}`,
+    ],
+  ] as const)('%s', async (_, op, answers, type, error) => {
+    const client = server({ find: found(), ...answers });
+    expect(await ask(client, op)).toEqual({ type, error });
+    expect(client.closed).toBe(error === `NOTSERVING ${text}`);
+  });
+});

@@ -1,0 +1,113 @@
+/**
+ * As much of the protocol of MySQL and MariaDB as a test needs: one session with a server that knows no
+ * passwords (`--skip-grant-tables`), queries as text. See "Client/Server Protocol" in MariaDB's documentation.
+ */
+import type { Address } from '../../src/harness/cluster/testbed/network.ts';
+import { MessageClient } from '../shared/message-client.ts';
+import { SqlError, type SqlAnswer, type SqlSession } from '../sql/operations.ts';
+
+/** PROTOCOL_41, TRANSACTIONS, SECURE_CONNECTION. */
+const CAPABILITIES = 0x200 | 0x2000 | 0x8000;
+const UTF8 = 45;
+const [QUIT, QUERY] = [1, 3];
+const HEAD = 4;
+/** First bytes of answers. */
+const [OK, NULL, EOF, ERROR] = [0x00, 0xfb, 0xfe, 0xff];
+
+export class MysqlClient implements SqlSession {
+  readonly closed: Promise<void>;
+  readonly #messages: MessageClient;
+
+  private constructor(messages: MessageClient) {
+    this.#messages = messages;
+    this.closed = messages.closed;
+  }
+
+  static open(address: Address, signal: AbortSignal): Promise<MysqlClient> {
+    return MessageClient.open(address, lengthOf, signal, async (messages) => {
+      const client = new MysqlClient(messages);
+      await client.#body(); // what the server can do
+      const login = Buffer.alloc(32);
+      login.writeUInt32LE(CAPABILITIES, 0);
+      login.writeUInt32LE(2 ** 24, 4);
+      login[8] = UTF8;
+      client.#send(Buffer.concat([login, Buffer.from('root\0\0')]), 1);
+      if ((await client.#body())[0] !== OK)
+        throw new SqlError('28000', 'the server requires authentication');
+      return client;
+    });
+  }
+
+  async query(statement: string): Promise<SqlAnswer> {
+    this.#send(Buffer.concat([Buffer.from([QUERY]), Buffer.from(statement)]), 0);
+    const first = await this.#body();
+    if (first[0] === OK) return { rows: [], changed: new Fields(first.subarray(1)).number() };
+    const columns = new Fields(first).number();
+    for (let i = 0; i <= columns; i++) await this.#body(); // their descriptions, and an end
+    const rows: (string | null)[][] = [];
+    for (;;) {
+      const row = await this.#body();
+      if (row[0] === EOF && row.length < 9) return { rows, changed: 0 };
+      const fields = new Fields(row);
+      rows.push(Array.from({ length: columns }, () => fields.text()));
+    }
+  }
+
+  close(): void {
+    // Without this command the server logs a warning for each connection.
+    this.#send(Buffer.from([QUIT]), 0);
+    this.#messages.close();
+  }
+
+  #send(body: Buffer, number: number): void {
+    const head = Buffer.alloc(HEAD);
+    head.writeUIntLE(body.length, 0, 3);
+    head[3] = number;
+    this.#messages.send(Buffer.concat([head, body]));
+  }
+
+  /** The next message without its head. Rejects with an `SqlError` where it is one. */
+  async #body(): Promise<Buffer> {
+    const body = (await this.#messages.next()).subarray(HEAD);
+    if (body[0] !== ERROR) return body;
+    // Errors before the login have no SQLSTATE.
+    const stated = body[3] === 0x23;
+    const state = stated ? body.toString('latin1', 4, 9) : '08000';
+    // Most errors share the SQLSTATE HY000, so the manual identifies them by number.
+    const text = body.toString('utf8', stated ? 9 : 3);
+    throw new SqlError(state, `${text} (error ${body.readUInt16LE(1)})`);
+  }
+}
+
+function lengthOf(bytes: Buffer): number | undefined {
+  return bytes.length < HEAD ? undefined : HEAD + bytes.readUIntLE(0, 3);
+}
+
+/** Numbers and texts with their lengths before them. */
+class Fields {
+  readonly #bytes: Buffer;
+  #at = 0;
+
+  constructor(bytes: Buffer) {
+    this.#bytes = bytes;
+  }
+
+  number(): number {
+    const first = this.#bytes[this.#at++] as number;
+    if (first < NULL) return first;
+    const width = { 0xfc: 2, 0xfd: 3 }[first] ?? 6; // of eight bytes the last two are 0
+    const value = this.#bytes.readUIntLE(this.#at, width);
+    this.#at += first === EOF ? 8 : width;
+    return value;
+  }
+
+  text(): string | null {
+    if (this.#bytes[this.#at] === NULL) {
+      this.#at += 1;
+      return null;
+    }
+    const length = this.number();
+    this.#at += length;
+    return this.#bytes.toString('utf8', this.#at - length, this.#at);
+  }
+}

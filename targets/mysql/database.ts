@@ -1,0 +1,89 @@
+/** The database of a run in MariaDB or Galera: its setup and teardown, and the clients that use it. */
+import type { Value } from '../../src/base/operation.ts';
+import type { Client, NodeInfo } from '../../src/harness/target.ts';
+import { withConnection } from '../shared/message-client.ts';
+import { MysqlClient } from './client.ts';
+import { closedIfLate } from '../../src/harness/target/open-socket.ts';
+import { isExternal, onAnyNode, runNamespace } from '../shared/run-namespace.ts';
+import { invokeSql, selectKey, SQL_COLUMNS, SQL_TABLE, type SqlKeys } from '../sql/operations.ts';
+
+/** The database of a cluster that hermes started. */
+const DATABASE = 'test';
+
+const DIALECT = {
+  orElse: 'ON DUPLICATE KEY UPDATE',
+  orNothing: 'ON DUPLICATE KEY UPDATE id = id',
+  begin: 'BEGIN',
+};
+
+function databaseName(node: NodeInfo): string {
+  return isExternal(node) ? runNamespace(node) : DATABASE;
+}
+
+function sqlKeys(node: NodeInfo): SqlKeys {
+  return { table: `${databaseName(node)}.${SQL_TABLE}`, run: node.run };
+}
+
+export async function createTable(nodes: readonly NodeInfo[], signal: AbortSignal): Promise<void> {
+  const node = nodes[0] as NodeInfo;
+  await withConnection(MysqlClient.open(node, signal), signal, async (client) => {
+    await client.query(`CREATE DATABASE IF NOT EXISTS ${databaseName(node)}`);
+    // The default engine of an external server might not support transactions.
+    await client.query(
+      `CREATE TABLE IF NOT EXISTS ${sqlKeys(node).table} ${SQL_COLUMNS} ENGINE = InnoDB`,
+    );
+  });
+}
+
+export function dropDatabase(nodes: readonly NodeInfo[], signal: AbortSignal): Promise<void> {
+  return onAnyNode(nodes, (node) =>
+    withConnection(MysqlClient.open(node, signal), signal, (client) =>
+      client.query(`DROP DATABASE IF EXISTS ${runNamespace(node)}`),
+    ),
+  );
+}
+
+/** `settings` are assignments to session variables. */
+export async function connectMysql(
+  node: NodeInfo,
+  level: string,
+  signal: AbortSignal,
+  settings: readonly string[] = [],
+): Promise<Client> {
+  const client = await openSession(
+    node,
+    [`TRANSACTION ISOLATION LEVEL ${level}`, ...settings],
+    signal,
+  );
+  const dialect = { ...DIALECT, ...sqlKeys(node) };
+  return {
+    invoke: (op) => invokeSql(client, dialect, op),
+    close: async () => client.close(),
+    closed: client.closed,
+  };
+}
+
+export function peekMysql(
+  node: NodeInfo,
+  key: number,
+  signal: AbortSignal,
+  settings: readonly string[] = [],
+): Promise<{ readonly value: Value }> {
+  return withConnection(openSession(node, settings, signal), signal, async (client) => ({
+    value: await selectKey(client, sqlKeys(node), key),
+  }));
+}
+
+async function openSession(
+  node: NodeInfo,
+  settings: readonly string[],
+  signal: AbortSignal,
+): Promise<MysqlClient> {
+  const client = await MysqlClient.open(node, signal);
+  return closedIfLate(client, signal, async () => {
+    for (const setting of settings) await client.query(`SET SESSION ${setting}`);
+    // A Galera node outside the primary component rejects this, so no operation is sent to it.
+    await client.query(`USE ${databaseName(node)}`);
+    return client;
+  });
+}

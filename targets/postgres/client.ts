@@ -1,0 +1,91 @@
+/**
+ * As much of PostgreSQL's protocol as a test needs: one session that is let in without a password, simple
+ * queries. See "Frontend/Backend Protocol" in its documentation.
+ */
+import type { Address } from '../../src/harness/cluster/testbed/network.ts';
+import { MessageClient } from '../shared/message-client.ts';
+import { SqlError, type SqlAnswer, type SqlSession } from '../sql/operations.ts';
+
+const VERSION = 196_608; // 3.0
+
+export class PostgresClient implements SqlSession {
+  readonly closed: Promise<void>;
+  readonly #messages: MessageClient;
+
+  private constructor(messages: MessageClient) {
+    this.#messages = messages;
+    this.closed = messages.closed;
+  }
+
+  /** As the user `postgres`. Rejects where the server wants a password, or does not let anybody in yet. */
+  static open(address: Address, signal: AbortSignal): Promise<PostgresClient> {
+    return MessageClient.open(address, lengthOf, signal, async (messages) => {
+      const client = new PostgresClient(messages);
+      const names = Buffer.from('user\0postgres\0database\0postgres\0\0');
+      const head = Buffer.alloc(8);
+      head.writeInt32BE(8 + names.length, 0);
+      head.writeInt32BE(VERSION, 4);
+      messages.send(Buffer.concat([head, names]));
+      await client.#answer();
+      return client;
+    });
+  }
+
+  query(statement: string): Promise<SqlAnswer> {
+    const text = Buffer.from(`${statement}\0`);
+    const head = Buffer.alloc(5);
+    head.write('Q');
+    head.writeInt32BE(4 + text.length, 1);
+    this.#messages.send(Buffer.concat([head, text]));
+    return this.#answer();
+  }
+
+  close(): void {
+    this.#messages.close();
+  }
+
+  /** All until the server is ready for the next query. */
+  async #answer(): Promise<SqlAnswer> {
+    const rows: (string | null)[][] = [];
+    let changed = 0;
+    let error: SqlError | undefined;
+    for (;;) {
+      const message = await this.#messages.next().catch((lost: Error) => {
+        throw error ?? lost; // A server that shuts down says so, and hangs up.
+      });
+      const type = String.fromCharCode(message[0] as number);
+      const body = message.subarray(5);
+      if (type === 'R' && body.readInt32BE(0) !== 0)
+        throw new SqlError('28000', 'the server asks for a password');
+      if (type === 'D') rows.push(rowOf(body));
+      if (type === 'C') changed = Number(/(\d+)\0$/.exec(body.toString())?.[1] ?? 0);
+      if (type === 'E') error = errorOf(body);
+      if (type !== 'Z') continue;
+      if (error !== undefined) throw error;
+      return { rows, changed };
+    }
+  }
+}
+
+function lengthOf(bytes: Buffer): number | undefined {
+  return bytes.length < 5 ? undefined : 1 + bytes.readInt32BE(1);
+}
+
+function rowOf(body: Buffer): (string | null)[] {
+  let at = 2;
+  return Array.from({ length: body.readInt16BE(0) }, () => {
+    const length = body.readInt32BE(at);
+    at += 4;
+    if (length < 0) return null;
+    at += length;
+    return body.toString('utf8', at - length, at);
+  });
+}
+
+/** Fields with a letter each: C is the SQLSTATE, M the message. */
+function errorOf(body: Buffer): SqlError {
+  const fields = body.toString().split('\0');
+  const field = (letter: string): string =>
+    fields.find((each) => each.startsWith(letter))?.slice(1) ?? '';
+  return new SqlError(field('C'), field('M'));
+}

@@ -1,0 +1,114 @@
+/** The operations of the workloads as Redis commands, and the classification of error replies. */
+import { utf8Text } from '../../src/base/encodings.ts';
+import {
+  Definite,
+  type Op,
+  type Outcome,
+  Unavailable,
+  type Value,
+} from '../../src/base/operation.ts';
+import type { Reply } from '../../src/harness/wire/resp.ts';
+import type { RespClient } from '../../src/harness/target/resp-client.ts';
+
+/** `processCommand` in Redis' `server.c` returns these errors in place of executing the command. */
+const UNAVAILABLE: ReadonlySet<string> = new Set([
+  'BUSY',
+  'LOADING',
+  'MASTERDOWN',
+  'MISCONF',
+  'NOREPLICAS',
+  'OOM',
+  'READONLY',
+]);
+
+/** Redis checks permissions and the type of a key before it writes, and EXECABORT discards the whole transaction. */
+const REJECTED: ReadonlySet<string> = new Set(['NOAUTH', 'NOPERM', 'WRONGTYPE', 'EXECABORT']);
+
+const WAIT_MS = 1_000;
+
+export async function invoke(client: RespClient, key: string, { f, value }: Op): Promise<Outcome> {
+  if (f === 'read') return { type: 'ok', value: await read(client, key) };
+  if (f === 'cas') {
+    await compareAndSet(client, key, value as readonly [Value, Value]);
+    return { type: 'ok', value };
+  }
+  const text = JSON.stringify(value);
+  if (f === 'getset')
+    return { type: 'ok', value, result: decode(await request(client, ['SET', key, text, 'GET'])) };
+  const command = { write: 'SET', add: 'INCRBY', append: 'RPUSH' }[f as 'write'];
+  const reply = await request(client, [command, key, text]);
+  return { type: 'ok', value, ...(f === 'add' && { result: decode(reply) }) };
+}
+
+/** Reads a register, a counter or a list. */
+export async function read(client: RespClient, key: string): Promise<Value> {
+  const reply = await client.request(['GET', key]);
+  const isList = reply.type === 'error' && reply.code === 'WRONGTYPE';
+  return decode(
+    isList ? await request(client, ['LRANGE', key, '0', '-1']) : checked(client, reply),
+  );
+}
+
+/** Uses WATCH because a Lua script would stay in the server's script cache after the run. */
+async function compareAndSet(
+  client: RespClient,
+  key: string,
+  [expected, next]: readonly [Value, Value],
+): Promise<void> {
+  await request(client, ['WATCH', key]);
+  const current = await read(client, key);
+  if (current !== expected) {
+    await request(client, ['UNWATCH']);
+    throw new Definite('mismatch', current);
+  }
+  await request(client, ['MULTI']);
+  await request(client, ['SET', key, JSON.stringify(next)]);
+  const replies = await request(client, ['EXEC']);
+  if (replies.type !== 'array') throw new Definite('mismatch');
+  for (const reply of replies.items) checked(client, reply);
+}
+
+/** Waits until a replica has the client's writes. The primary has applied them, so no error here is definite. */
+export async function awaitReplica(client: RespClient): Promise<void> {
+  const reply = await client.request(['WAIT', '1', String(WAIT_MS)]);
+  if (reply.type === 'error') throw new Error(`WAIT failed: ${reply.code} ${reply.message}`);
+  if (decode(reply) === 0)
+    throw new Error(`no replica acknowledged the write within ${WAIT_MS} ms`);
+}
+
+export async function deleteMatching(client: RespClient, pattern: string): Promise<void> {
+  let cursor = '0';
+  do {
+    const page = await request(client, ['SCAN', cursor, 'MATCH', pattern, 'COUNT', '1000']);
+    const [next = '0', ...keys] = wordsOf(page);
+    if (keys.length > 0) await request(client, ['DEL', ...keys]);
+    cursor = next;
+  } while (cursor !== '0');
+}
+
+/** Sends a command. Rejects if the reply is an error, with `Definite` if the command certainly had no effect. */
+export async function request(client: RespClient, words: readonly string[]): Promise<Reply> {
+  return checked(client, await client.request(words));
+}
+
+function checked(client: RespClient, reply: Reply): Reply {
+  if (reply.type !== 'error') return reply;
+  // Closing discards an open transaction and makes the client look up the primary again.
+  client.close();
+  const message = `${reply.code} ${reply.message}`.replace(/\.$/, '');
+  if (UNAVAILABLE.has(reply.code)) throw new Unavailable(message);
+  throw REJECTED.has(reply.code) ? new Definite(message) : new Error(message);
+}
+
+/** Flattens a reply into its strings and integers. */
+export function wordsOf(reply: Reply): readonly string[] {
+  if (reply.type === 'array') return reply.items.flatMap(wordsOf);
+  if (reply.type === 'integer') return [String(reply.value)];
+  return reply.type === 'bulk' ? [utf8Text(reply.value)] : [];
+}
+
+function decode(reply: Reply): Value {
+  if (reply.type === 'array') return reply.items.map(decode);
+  const [text] = wordsOf(reply);
+  return text === undefined ? null : (JSON.parse(text) as Value);
+}

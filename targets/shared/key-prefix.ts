@@ -1,0 +1,7 @@
+import type { NodeInfo } from '../../src/harness/target.ts';
+import { isExternal, runNamespace } from './run-namespace.ts';
+
+/** Returns the prefix of a run's keys. With `--address` it is also unique among runs on other machines. */
+export function keyPrefix(node: NodeInfo): string {
+  return isExternal(node) ? runNamespace(node) : node.run;
+}

@@ -1,0 +1,98 @@
+/**
+ * One connection of a protocol whose messages tell their length: they are taken one by one, in the order in
+ * which they came. A connection that is lost stays lost.
+ */
+import type { Socket } from 'node:net';
+import { Unavailable } from '../../src/base/operation.ts';
+import type { Address } from '../../src/harness/cluster/testbed/network.ts';
+import { closedIfLate, openSocket } from '../../src/harness/target/open-socket.ts';
+
+/** Bytes of the first message, its head included; undefined: more of the head must come first. */
+export type LengthOf = (bytes: Buffer) => number | undefined;
+
+export class MessageClient {
+  /** Resolves when the connection is gone. */
+  readonly closed: Promise<void>;
+  readonly #socket: Socket;
+  readonly #lengthOf: LengthOf;
+  readonly #messages: Buffer[] = [];
+  readonly #waiting: PromiseWithResolvers<Buffer>[] = [];
+  #input: Buffer = Buffer.alloc(0);
+  #why = 'closed by the server';
+
+  private constructor(socket: Socket, lengthOf: LengthOf) {
+    this.#socket = socket;
+    this.#lengthOf = lengthOf;
+    socket.on('data', (chunk: Buffer) => this.#read(chunk));
+    socket.on('error', (error) => (this.#why = error.message));
+    this.closed = new Promise((resolve) => {
+      socket.on('close', () => {
+        for (const { reject } of this.#waiting.splice(0)) reject(this.#lost());
+        resolve();
+      });
+    });
+  }
+
+  /**
+   * Connects, and lets `greet` make a session of it. Rejects if nobody answers, if `greet` fails or if
+   * `signal` aborts first; later it ends nothing.
+   */
+  static async open<T>(
+    address: Address,
+    lengthOf: LengthOf,
+    signal: AbortSignal,
+    greet: (messages: MessageClient) => Promise<T>,
+  ): Promise<T> {
+    const tooLate = (): Error => new Unavailable('timed out while connecting');
+    const messages = new MessageClient(await openSocket(address, signal, tooLate), lengthOf);
+    return closedIfLate(messages, signal, () => greet(messages));
+  }
+
+  send(bytes: Uint8Array): void {
+    this.#socket.write(bytes);
+  }
+
+  /** The next message. Rejects when the connection is lost before it came. */
+  next(): Promise<Buffer> {
+    const message = this.#messages.shift();
+    if (message !== undefined) return Promise.resolve(message);
+    if (this.#socket.destroyed) return Promise.reject(this.#lost());
+    const waiting = Promise.withResolvers<Buffer>();
+    this.#waiting.push(waiting);
+    return waiting.promise;
+  }
+
+  close(): void {
+    if (!this.#socket.destroyed) this.#why = 'closed by the client';
+    this.#socket.destroy();
+  }
+
+  #lost(): Error {
+    return new Error(`connection lost: ${this.#why}`);
+  }
+
+  #read(chunk: Buffer): void {
+    this.#input = Buffer.concat([this.#input, chunk]);
+    for (;;) {
+      const length = this.#lengthOf(this.#input);
+      if (length === undefined || this.#input.length < length) return;
+      const message = this.#input.subarray(0, length);
+      this.#input = this.#input.subarray(length);
+      const waiting = this.#waiting.shift();
+      if (waiting === undefined) this.#messages.push(message);
+      else waiting.resolve(message);
+    }
+  }
+}
+
+/** Calls `use` with a new connection and closes the connection afterwards, or as soon as `signal` aborts. */
+export async function withConnection<C extends { close(): unknown }, T>(
+  opening: Promise<C>,
+  signal: AbortSignal,
+  use: (connection: C) => Promise<T>,
+): Promise<T> {
+  const connection = await opening;
+  const result = await closedIfLate(connection, signal, () => use(connection));
+  await connection.close();
+  return result;
+}

@@ -1,0 +1,128 @@
+import { describe, expect, test } from 'vitest';
+import { outcomeOfAnswer, outcomeOfThrown } from '../../src/base/answer.ts';
+import type { Op, Outcome } from '../../src/base/operation.ts';
+import { invokeSql, type SqlAnswer, SqlError, type SqlSession } from './operations.ts';
+
+const DIALECT = {
+  table: 't',
+  run: 'r',
+  orElse: 'OR ELSE',
+  orNothing: 'OR NOTHING',
+  begin: 'BEGIN',
+};
+
+/** Answers by the first word of a statement; what is said is kept. */
+function session(
+  answers: Readonly<Record<string, Partial<SqlAnswer> | Error>>,
+): SqlSession & { readonly said: string[] } {
+  const said: string[] = [];
+  return {
+    said,
+    close: () => void said.push('(closed)'),
+    async query(statement) {
+      said.push(statement);
+      const answer = answers[statement.split(' ', 1)[0] as string] ?? {};
+      if (answer instanceof Error) throw answer;
+      return { rows: [], changed: 1, ...answer };
+    },
+  };
+}
+
+function ask(sql: SqlSession, op: Op): Promise<Outcome> {
+  return invokeSql(sql, DIALECT, op).then(
+    (value) => outcomeOfAnswer(op, value),
+    (error: unknown) => outcomeOfThrown(op, error),
+  );
+}
+
+const write: Op = { f: 'write', key: 1, value: 5 };
+
+test('registers are numbers, lists have a comma behind each element', async () => {
+  const read: Op = { f: 'read', key: 1, value: null };
+  expect(await ask(session({ SELECT: { rows: [['7']] } }), read)).toEqual({ type: 'ok', value: 7 });
+  expect(await ask(session({ SELECT: { rows: [['7,9,']] } }), read)).toMatchObject({
+    value: [7, 9],
+  });
+  expect(await ask(session({}), read)).toMatchObject({ value: null });
+});
+
+test('a transaction is one, and answers with what it read', async () => {
+  const sql = session({ SELECT: { rows: [['1,']] } });
+  const value = [
+    ['r', 3, null],
+    ['append', 4, 2],
+  ];
+  expect(await ask(sql, { f: 'txn', key: 0, value })).toEqual({
+    type: 'ok',
+    value: [
+      ['r', 3, [1]],
+      ['append', 4, 2],
+    ],
+  });
+  expect(sql.said.map((each) => each.split(' ', 1)[0])).toEqual([
+    'BEGIN',
+    'SELECT',
+    'INSERT',
+    'COMMIT',
+  ]);
+});
+
+test('an append does not tell how long the list is', async () => {
+  const append: Op = { f: 'append', key: 1, value: 5 };
+  expect(await ask(session({}), append)).toEqual({ type: 'ok', value: 5 });
+});
+
+test('a compare-and-set that changed no row found another value', async () => {
+  const sql = session({ UPDATE: { changed: 0 } });
+  const outcome = await ask(sql, { f: 'cas', key: 1, value: [1, 2] });
+  expect(outcome).toEqual({ type: 'fail', error: 'mismatch' });
+  expect(sql.said.at(-1)).toBe('ROLLBACK');
+});
+
+describe('errors', () => {
+  const lost = new Error('connection lost: reset');
+
+  test.each([
+    [lost, `NOTSERVING ${lost.message}`],
+    [new SqlError('40P01', 'deadlock detected'), 'conflict'],
+    [new SqlError('57P03', 'starting up'), 'NOTSERVING 57P03 starting up'],
+    [new SqlError('53100', 'disk full'), '53100 disk full'],
+  ])('before COMMIT, %s is definite', async (INSERT, error) => {
+    const sql = session({ INSERT });
+    expect(await ask(sql, write)).toEqual({ type: 'fail', error });
+    expect(sql.said.at(-1)).toBe('ROLLBACK');
+  });
+
+  test.each(['40001', '40P01'])('at COMMIT, %s is definite', async (state) => {
+    const sql = session({ COMMIT: new SqlError(state, 'try again') });
+    expect(await ask(sql, write)).toEqual({ type: 'fail', error: 'conflict' });
+  });
+
+  test.each([
+    lost,
+    new SqlError('HY000', 'Got error 6 during COMMIT'),
+    new SqlError('58030', 'could not fdatasync file'),
+    new SqlError('40003', 'statement completion unknown'),
+    new SqlError('57P01', 'terminating connection'),
+  ])('at COMMIT, %s is indeterminate', async (COMMIT) => {
+    const sql = session({ COMMIT });
+    const error = `COMMIT failed: ${COMMIT.message}`;
+    expect(await ask(sql, write)).toEqual({ type: 'info', error });
+    expect(sql.said.at(-1)).toBe('(closed)');
+  });
+
+  test('a conflict at ROLLBACK keeps the session open', async () => {
+    const sql = session({ UPDATE: { changed: 0 }, ROLLBACK: new SqlError('40001', 'deadlock') });
+    expect(await ask(sql, { f: 'cas', key: 1, value: [1, 2] })).toMatchObject({
+      error: 'mismatch',
+    });
+    expect(sql.said.at(-1)).toBe('ROLLBACK');
+  });
+
+  test('a failed ROLLBACK closes the session, so that no later BEGIN commits the transaction', async () => {
+    const notReady = new SqlError('08S01', 'WSREP has not yet prepared node for application use');
+    const sql = session({ INSERT: notReady, ROLLBACK: notReady });
+    expect(await ask(sql, write)).toMatchObject({ type: 'fail' });
+    expect(sql.said.slice(-2)).toEqual(['ROLLBACK', '(closed)']);
+  });
+});

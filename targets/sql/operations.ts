@@ -1,0 +1,184 @@
+/**
+ * Operations in SQL, on a table `(id varchar(99) primary key, val text)`. A register holds a number. A list holds its
+ * elements with a comma after each, so that an append needs no read.
+ */
+import {
+  Definite,
+  type Op,
+  type Outcome,
+  Unavailable,
+  type Value,
+} from '../../src/base/operation.ts';
+
+/** An error response from the server, as opposed to a lost connection. */
+export class SqlError extends Error {
+  /** The SQLSTATE, five letters or digits. */
+  readonly state: string;
+
+  constructor(state: string, message: string) {
+    super(`${state} ${message}`);
+    this.state = state;
+  }
+}
+
+/** The result of a statement. */
+export interface SqlAnswer {
+  readonly rows: readonly (readonly (string | null)[])[];
+  /** The number of rows that the statement changed. */
+  readonly changed: number;
+}
+
+export interface SqlSession {
+  /** Executes one statement. Rejects with an `SqlError` if the server returns an error. */
+  query(statement: string): Promise<SqlAnswer>;
+  close(): void;
+}
+
+/** Where the keys of a run are stored. */
+export interface SqlKeys {
+  readonly table: string;
+  /** The name of the run, which prefixes each key. */
+  readonly run: string;
+}
+
+export interface Dialect extends SqlKeys {
+  /** The clause of an `INSERT` that updates an existing row, up to the assignment. */
+  readonly orElse: string;
+  /** The clause of an `INSERT` that leaves an existing row unchanged. */
+  readonly orNothing: string;
+  /** The statement that begins a transaction. */
+  readonly begin: string;
+}
+
+/** The table of a cluster that hermes started. */
+export const SQL_TABLE = 'hermes_kv';
+export const SQL_COLUMNS = '(id varchar(99) PRIMARY KEY, val text NOT NULL)';
+
+/** The caveat of a mode that runs at READ COMMITTED. */
+export const LONG_FORK_CAVEAT =
+  'READ COMMITTED takes a new snapshot for each statement, so it permits the anomaly that the long-fork workload reports.';
+
+/**
+ * The only errors of COMMIT that prove a rollback: serialization failure or, in MariaDB and Galera, deadlock (40001),
+ * and PostgreSQL's deadlock (40P01). Both manuals tell clients to retry the transaction after them. Other errors may
+ * follow a commit that took effect, such as a PostgreSQL PANIC or Galera's loss of its primary component.
+ */
+const CONFLICTS: ReadonlySet<string> = new Set(['40001', '40P01']);
+
+/** Connection exceptions and operator intervention, after which the client should back off. */
+const UNAVAILABLE = /^(08|57)/;
+
+type Micro = readonly [f: 'r' | 'w' | 'append', key: number, value: Value];
+
+/**
+ * Executes an operation in a transaction of its own. It never uses autocommit, so that only COMMIT can have an
+ * indeterminate outcome.
+ */
+export async function invokeSql(
+  session: SqlSession,
+  dialect: Dialect,
+  op: Op,
+): Promise<Outcome | Value> {
+  const done = await beforeCommit(session, dialect, op);
+  try {
+    await session.query('COMMIT');
+  } catch (error) {
+    if (isConflict(error)) throw new Definite('conflict');
+    // The state of the transaction is unknown, so the session cannot be reused.
+    session.close();
+    throw new Error(`COMMIT failed: ${(error as Error).message}`);
+  }
+  // A bare number would be taken for the length of the list, which the server does not return.
+  return op.f === 'append' ? { type: 'ok', value: op.value } : done;
+}
+
+async function beforeCommit(session: SqlSession, dialect: Dialect, op: Op): Promise<Value> {
+  try {
+    await session.query(dialect.begin);
+    return await perform(session, dialect, op);
+  } catch (error) {
+    await rollBack(session);
+    throw error instanceof Definite ? error : asDefinite(error as Error);
+  }
+}
+
+async function rollBack(session: SqlSession): Promise<void> {
+  try {
+    await session.query('ROLLBACK');
+  } catch (error) {
+    // Galera responds with a conflict if it has already aborted the transaction. After any other error the transaction
+    // may still be open, and MariaDB's next BEGIN would commit it. Closing the connection rolls it back.
+    if (!isConflict(error)) session.close();
+  }
+}
+
+/** Classifies an error in a transaction that will never be committed. */
+function asDefinite(error: Error): Definite {
+  if (isConflict(error)) return new Definite('conflict');
+  const unavailable = !(error instanceof SqlError) || UNAVAILABLE.test(error.state);
+  return unavailable ? new Unavailable(error.message) : new Definite(error.message);
+}
+
+function isConflict(error: unknown): boolean {
+  return error instanceof SqlError && CONFLICTS.has(error.state);
+}
+
+/** Reads a register or a list. An absent key reads as null. */
+export async function selectKey(
+  session: SqlSession,
+  { table, run }: SqlKeys,
+  key: number,
+): Promise<Value> {
+  const { rows } = await session.query(`SELECT val FROM ${table} WHERE id = ${idOf(run, key)}`);
+  return valueOf(rows[0]?.[0]);
+}
+
+async function perform(session: SqlSession, dialect: Dialect, op: Op): Promise<Value> {
+  const { f, key, value } = op;
+  if (f === 'cas') return compareAndSet(session, dialect, op);
+  if (f === 'read') return step(session, dialect, ['r', key, null]);
+  if (f !== 'txn') return step(session, dialect, [f === 'append' ? 'append' : 'w', key, value]);
+  const done: Micro[] = [];
+  for (const micro of value as readonly Micro[])
+    done.push([micro[0], micro[1], await step(session, dialect, micro)]);
+  return done;
+}
+
+async function compareAndSet(
+  session: SqlSession,
+  { table, run, orNothing }: Dialect,
+  { key, value }: Op,
+): Promise<Value> {
+  const [expected, next] = (value as readonly [Value, Value]).map(textOf);
+  const { changed } = await session.query(
+    expected === 'null'
+      ? `INSERT INTO ${table} (id, val) VALUES (${idOf(run, key)}, '${next}') ${orNothing}`
+      : `UPDATE ${table} SET val = '${next}' WHERE id = ${idOf(run, key)} AND val = '${expected}'`,
+  );
+  if (changed === 0) throw new Definite('mismatch');
+  return value;
+}
+
+async function step(session: SqlSession, dialect: Dialect, [f, key, value]: Micro): Promise<Value> {
+  if (f === 'r') return selectKey(session, dialect, key);
+  const { table, run, orElse } = dialect;
+  const text = f === 'append' ? `${textOf(value)},` : textOf(value);
+  const next = f === 'append' ? `CONCAT(${table}.val, '${text}')` : `'${text}'`;
+  await session.query(
+    `INSERT INTO ${table} (id, val) VALUES (${idOf(run, key)}, '${text}') ${orElse} val = ${next}`,
+  );
+  return value;
+}
+
+function idOf(run: string, key: number): string {
+  return `'${run}:${key}'`;
+}
+
+function textOf(value: Value): string {
+  return JSON.stringify(value);
+}
+
+function valueOf(text: string | null | undefined): Value {
+  if (text === null || text === undefined) return null;
+  return text.endsWith(',') ? text.slice(0, -1).split(',').map(Number) : Number(text);
+}
