@@ -1,5 +1,5 @@
 /** `hermes fuzz`: run a workload while things break, record what clients saw, judge it. */
-import type { Batch } from '../src/harness/runner/fuzz-batch.ts';
+import type { Batch } from '../src/cli/fuzz/fuzz-session.ts';
 import type { Results } from '../src/harness/runner/results.ts';
 import { FUZZ_FLAGS } from '../src/cli/fuzz/flags.ts';
 import { HermesCommand } from '../src/cli/hermes-command.ts';

@@ -19,7 +19,7 @@ export default class PageCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { args, flags } = await this.parse(PageCommand);
-    const { pageText } = await import('../src/web/page-text.ts');
+    const { pageText } = await import('../src/kv/scene/page-text.ts');
     const { expectWritable, writeWhole } = await import('../src/history/write-whole.ts');
     await expectWritable(args.file);
     const text = await pageText();

@@ -127,7 +127,7 @@ export default class ReplayCommand extends HermesCommand {
     const title = `${trace.name}, ${rules === 'ours' ? 'our rules' : 'the published rules'}: ${trace.about}`;
     this.log(drawText(trace.events, { clock: 'steps', title, notes: broken }).trimEnd());
     const { sceneOfTrace } = await import('../src/kv/replay/told-trace.ts');
-    const { pageLink } = await import('../src/web/page-text.ts');
+    const { pageLink } = await import('../src/kv/scene/page-text.ts');
     const scene = sceneOfTrace(trace);
     if (scene === undefined) return trace;
     const page = await pageLink(scene);

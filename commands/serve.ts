@@ -25,7 +25,7 @@ export default class ServeCommand extends HermesCommand {
   async run(): Promise<never> {
     const { flags } = await this.parse(ServeCommand);
     const { listen } = await import('../src/web/server/listen.ts');
-    const { pageText } = await import('../src/web/page-text.ts');
+    const { pageText } = await import('../src/kv/scene/page-text.ts');
     const { url } = await listen(
       {
         store: flags.store,

@@ -9,9 +9,9 @@ import { drawText } from '../src/base/diagram/draw-text.ts';
 import { parseConfiguration } from '../src/kv/explore/configurations.ts';
 import { explore } from '../src/kv/explore/explore.ts';
 import { hermesModel } from '../src/kv/protocols/hermes/model.ts';
-import { planBugs } from '../src/harness/plan/make-plan.ts';
 import { hermes } from '../src/kv/protocols/hermes/hermes.ts';
 import { type Rules, namedTrace } from '../src/kv/replay/named-trace.ts';
+import { bugNamed } from '../src/kv/protocols/bug-named.ts';
 
 const BLOCK = /<!-- drawn: (.*?) -->\n[\s\S]*?<!-- \/drawn -->/g;
 
@@ -43,7 +43,7 @@ async function tracePicture(name: string, rules: Rules): Promise<string> {
 
 async function explorePicture(name: string, zoo: string, invariant = ''): Promise<string> {
   const bounds = parseConfiguration(name, hermes);
-  const [bug] = planBugs([zoo], hermes);
+  const bug = bugNamed(hermes, zoo);
   if (bounds === undefined || bug === undefined) throw new TypeError(`no configuration ${name}`);
   const options = { ...bounds.options, ...bug.options };
   const model = hermesModel({ ...bounds, options, bugs: [bug.name], invariants: [invariant] });

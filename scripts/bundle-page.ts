@@ -21,7 +21,7 @@ const INSTEAD: Readonly<Record<string, string>> = {
   [`${root}src/history/scratch-file.ts`]: inPage('scratch-file'),
   [`${root}src/report/columns.ts`]: inPage('columns'),
   [`${root}src/checkers/analyze/node-logs.ts`]: inPage('node-logs'),
-  [`${root}src/harness/plan/user-modules.ts`]: inPage('user-modules'),
+  [`${root}src/checkers/analyze/user-modules.ts`]: inPage('user-modules'),
 };
 
 /** The only script that reports bring, so that their policy is known beforehand. */

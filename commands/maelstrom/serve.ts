@@ -20,7 +20,7 @@ export default class MaelstromServeCommand extends HermesCommand {
   async run(): Promise<object> {
     const { flags } = await this.parse(MaelstromServeCommand);
     const { listen } = await import('../../src/web/server/listen.ts');
-    const { pageText } = await import('../../src/web/page-text.ts');
+    const { pageText } = await import('../../src/kv/scene/page-text.ts');
     const onError = (error: Error): void => this.note(error.stack ?? error.message);
     const served = { store: flags.store, checkerPage: pageText, onError };
     const { url, server } = await listen(served, flags.port, flags.host);

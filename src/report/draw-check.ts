@@ -1,7 +1,7 @@
 /** Writes the page and the drawings of an invalid history beside it. Most histories are valid, and load none of this. */
 import { UserError } from '../base/user-error.ts';
 import type { FileReport } from '../checkers/analyze/check-argument.ts';
-import { given } from '../harness/runner/given.ts';
+import { given } from '../base/given.ts';
 import { writeCycles } from './cycle-files.ts';
 import { writeCheckPage } from './html/read-report.ts';
 

@@ -2,7 +2,7 @@
 import { UserError } from '../../base/user-error.ts';
 import type { Verdict } from '../verdict.ts';
 import type { HistoryHeader } from '../../history/event.ts';
-import { type VerdictDocument, verdictPart } from '../../harness/runner/results.ts';
+import { type VerdictDocument, verdictPart } from './verdict-document.ts';
 import type { CheckJob, Checked } from './checked.ts';
 
 export interface CheckDocument extends VerdictDocument {

@@ -20,8 +20,8 @@ import type { CheckJob, Checked } from './checked.ts';
 import { judgeNodeLogs } from './node-logs.ts';
 import { withStates } from './possible-states.ts';
 import { readingNotes, withoutOrder } from './reading-notes.ts';
-import { evidenceOf } from '../../harness/runner/results.ts';
-import { isPath, loadChecker, loadModel } from '../../harness/plan/user-modules.ts';
+import { evidenceOf } from './verdict-document.ts';
+import { isPath, loadChecker, loadModel } from './user-modules.ts';
 
 /** Reads and judges the history. Throws a `UserError` for what the user can mend. */
 export async function checkEvents(

@@ -13,7 +13,7 @@ import type { Checked, CheckJob } from './checked.ts';
 import { KeyHelpers, withHeap } from './key-helpers.ts';
 import type { KeyShare } from './key-share.ts';
 import type { TeamNews } from './key-team.ts';
-import { isPath } from '../../harness/plan/user-modules.ts';
+import { isPath } from './user-modules.ts';
 
 export interface CheckLimits {
   /** Wall-clock seconds; undefined: none. */

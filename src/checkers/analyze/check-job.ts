@@ -13,7 +13,7 @@ import type { Txns } from '../../history/columnar/txns.ts';
 import { RegisterCheck, modelNote } from './check-registers.ts';
 import type { Helpers } from './key-team.ts';
 import { withoutOrder } from './reading-notes.ts';
-import { isPath } from '../../harness/plan/user-modules.ts';
+import { isPath } from './user-modules.ts';
 
 type OnProgress = (progress: CheckProgress) => void;
 

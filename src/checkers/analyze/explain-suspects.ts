@@ -11,7 +11,7 @@ import { withoutAbsenceWords } from '../../history/normalize/not-found.ts';
 import type { PackedHistory } from '../../history/columnar/packed-history.ts';
 import { readOperations } from '../../history/read-operations.ts';
 import { asIn, hasOtherForm, inOneForm } from '../../history/normalize/same-text.ts';
-import { evidenceOf } from '../../harness/runner/results.ts';
+import { evidenceOf } from './verdict-document.ts';
 import { isOfRegister } from './as-registers.ts';
 import type { CheckJob } from './checked.ts';
 import { explainable } from './explainable.ts';

@@ -6,7 +6,7 @@ import { READ, RMW, WRITE } from '../../bench/load/requests.ts';
 import { type Mix, USUAL, ycsbMix } from '../../bench/mix.ts';
 import { readTrace } from '../../bench/trace.ts';
 import type { Load } from '../../bench/turn.ts';
-import { given } from '../../harness/runner/given.ts';
+import { given } from '../../base/given.ts';
 import { numbers, seconds, words } from './flag-lists.ts';
 import type { BenchFlags } from './flags.ts';
 

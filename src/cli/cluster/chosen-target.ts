@@ -5,9 +5,10 @@ import { clusterDir, FILES } from '../../harness/cluster/state/state-folder.ts';
 import { replicaTarget } from '../../kv/target/replica.ts';
 import type { Target } from '../../harness/target.ts';
 import { buildFor, usedIn } from '../../harness/plan/build-for.ts';
-import { planBugs, planMode } from '../../harness/plan/make-plan.ts';
-import { protocolOf } from '../../harness/plan/protocol-of.ts';
+import { planMode } from '../../harness/plan/make-plan.ts';
+import { protocolOf } from '../../kv/protocols/protocol-of.ts';
 import { loadTarget } from '../../harness/plan/user-modules.ts';
+import { bugNamed } from '../../kv/protocols/bug-named.ts';
 
 export interface TargetWish {
   /** Name of the cluster. */
@@ -45,7 +46,7 @@ function ownTarget({ name, timeScale, trace, verbose, ...wish }: TargetWish): Ta
   const scale = Number(timeScale);
   if (!(scale > 0) || !Number.isFinite(scale))
     throw new UserError(`--time-scale ${timeScale} is no positive number.`);
-  const bugs = planBugs(wish.bugs, protocol);
+  const bugs = wish.bugs.map((bug) => bugNamed(protocol, bug));
   return replicaTarget({
     protocol: protocol.name,
     ...(mode !== undefined && { mode: mode.name }),

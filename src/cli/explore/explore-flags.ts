@@ -7,10 +7,11 @@ import type { BugInfo } from '../../kv/protocols/bug-info.ts';
 import { type Bounds, JUDGED, PLAIN } from '../../kv/protocols/model/bounds.ts';
 import type { Model } from '../../kv/protocols/model/model.ts';
 import type { Protocol } from '../../kv/protocols/protocol.ts';
-import { given } from '../../harness/runner/given.ts';
-import { planBugs, planOptions } from '../../harness/plan/make-plan.ts';
-import { protocolOf } from '../../harness/plan/protocol-of.ts';
+import { given } from '../../base/given.ts';
+import { planOptions } from '../../harness/plan/make-plan.ts';
+import { protocolOf } from '../../kv/protocols/protocol-of.ts';
 import type { ExploreFlags } from './flags.ts';
+import { bugNamed } from '../../kv/protocols/bug-named.ts';
 
 /** The model to explore, and a description of it. Throws a `UserError`. */
 export function modelOf(flags: ExploreFlags): { readonly model: Model; readonly about: string } {
@@ -57,7 +58,7 @@ export function boundsOf(flags: ExploreFlags, protocol: Protocol): Bounds {
     bugs: bugs.map(({ name }) => name),
     options: {
       ...base.options,
-      ...planOptions(flags.option ?? [], planted(flags, protocol), protocol),
+      ...planOptions(flags.option ?? [], planted(flags, protocol), Object.keys(protocol.options)),
     },
     invariants: invariantsOf(flags.invariant, protocol),
     symmetry: flags.symmetry,
@@ -83,13 +84,15 @@ export function exploreOptionsOf(flags: ExploreFlags, memoryMb: number): Explore
 
 function bugsOf(flags: ExploreFlags, protocol: Protocol): readonly BugInfo[] {
   const published = flags.rules === 'published' ? (protocol.published ?? []) : [];
-  return [...new Set([...planBugs(published, protocol), ...planted(flags, protocol)])];
+  return [
+    ...new Set([...published.map((name) => bugNamed(protocol, name)), ...planted(flags, protocol)]),
+  ];
 }
 
 /** The bugs named by `--bug`. They bring the options that they need; `--rules published` does not. */
 function planted(flags: ExploreFlags, protocol: Protocol): readonly BugInfo[] {
   const named = flags.bug?.flatMap((names) => names.split(',')) ?? [];
-  return planBugs(named, protocol);
+  return named.map((name) => bugNamed(protocol, name));
 }
 
 /** Reads `1,1,0`: a number for each node, and 0 for those that are left out at the end. */

@@ -7,7 +7,7 @@ import type { Model } from '../../kv/protocols/model/model.ts';
 import { exploreDocument, exploreProgress, exploreText } from '../../report/explore-text.ts';
 import { memoryMb } from '../../report/memory-flag.ts';
 import { Attempts } from '../../harness/runner/attempts.ts';
-import { pageLink } from '../../web/page-text.ts';
+import { pageLink } from '../../kv/scene/page-text.ts';
 import { sceneOfPath } from '../../kv/replay/told-trace.ts';
 import { listenToSignals } from '../fuzz/signals.ts';
 import { exploreOptionsOf, modelOf } from './explore-flags.ts';

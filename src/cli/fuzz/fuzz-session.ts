@@ -8,7 +8,11 @@ import { expectWritable, writeWhole } from '../../history/write-whole.ts';
 import { junitXml } from '../../report/junit.ts';
 import { runText } from '../../report/run-text.ts';
 import { Attempts } from '../../harness/runner/attempts.ts';
-import { type Batch, fuzzBatch, seedsOf } from '../../harness/runner/fuzz-batch.ts';
+import {
+  type Batch as RecordedBatch,
+  fuzzBatch,
+  seedsOf,
+} from '../../harness/runner/fuzz-batch.ts';
 import type { FuzzRunOptions, FuzzResult } from '../../harness/runner/fuzz-run.ts';
 import { makePlan } from '../../harness/plan/make-plan.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
@@ -22,7 +26,6 @@ import { changesOf } from './changes.ts';
 import { headline } from './headline.ts';
 import { plainView, type View } from './plain-view.ts';
 import { listenToSignals } from './signals.ts';
-import { simulateSeeds } from './simulated-session.ts';
 
 export interface SessionOptions extends Pick<
   FuzzRunOptions,
@@ -52,6 +55,11 @@ export interface SessionOptions extends Pick<
   print(line: string): void;
   /** A line of progress: stderr. */
   note(line: string): void;
+}
+
+export interface Batch extends RecordedBatch {
+  /** The result of each seed of a simulated batch. In that case `runs` holds only the run that failed, if any. */
+  readonly simulated?: SimulatedBatch;
 }
 
 /** `--print-plan`: prints the plan of the first seed and starts nothing. */
@@ -84,7 +92,9 @@ export async function fuzzSession(options: SessionOptions): Promise<Batch> {
     const makeView = await viewOf(options);
     const simulated =
       several && isSimulated(options.request)
-        ? await simulateSeeds(setup, seeds, { ...options, silent: isSilent(options) }, signals)
+        ? await (
+            await import('./simulated-session.ts')
+          ).simulateSeeds(setup, seeds, { ...options, silent: isSilent(options) }, signals)
         : undefined;
     const recorded = simulated === undefined ? seeds : toRecord(simulated);
     const recording = fuzzBatch(

@@ -14,7 +14,6 @@ import type { Progress } from '../../harness/runner/driven.ts';
 import { outcomeTexts } from '../../harness/runner/tally.ts';
 import { factsText } from '../../kv/protocols/status.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
-import { warningsOf } from '../../harness/plan/plan-warnings.ts';
 import { headline } from './headline.ts';
 import {
   activeFaults,
@@ -44,6 +43,7 @@ interface ShownStep {
 /** What the drawing shows. The observer changes it in place. */
 export interface LiveState {
   plan: Plan | undefined;
+  warnings: readonly string[];
   steps: ShownStep[];
   look: (() => Progress) | undefined;
   checking: boolean;
@@ -55,6 +55,7 @@ export interface LiveState {
 export function liveView(): View {
   const state: LiveState = {
     plan: undefined,
+    warnings: [],
     steps: [],
     look: undefined,
     checking: false,
@@ -73,7 +74,7 @@ export function liveView(): View {
     );
   };
   return {
-    onPlan: (plan) => void (state.plan = plan),
+    onPlan: (plan, _directory, warnings) => void Object.assign(state, { plan, warnings }),
     onPhase(text) {
       endStep();
       state.steps = [...state.steps, { text, beganMs: performance.now(), endedMs: undefined }];
@@ -102,7 +103,7 @@ export function Live({ state }: { readonly state: LiveState }) {
   if (progress !== undefined) rates.look(progress);
   return (
     <Box flexDirection="column">
-      <Static items={[...headOf(plan), ...done]}>
+      <Static items={[...headOf(plan, state.warnings), ...done]}>
         {(item) =>
           typeof item === 'string' ? (
             <Text key="head">
@@ -129,8 +130,8 @@ function folded(text: string): string {
   return fold(pasteable(text), columns());
 }
 
-function headOf(plan: Plan): string[] {
-  return [headline(plan), ...warningsOf(plan).map(warningLine)].map(folded);
+function headOf(plan: Plan, warnings: readonly string[]): string[] {
+  return [headline(plan), ...warnings.map(warningLine)].map(folded);
 }
 
 function StepLine({ step: { text, beganMs, endedMs } }: { readonly step: ShownStep }) {

@@ -49,7 +49,7 @@ test('the seed comes first; steps with their times; a line every few seconds unt
   vi.useFakeTimers();
   const lines: string[] = [];
   const view = plainView((line) => lines.push(line));
-  view.onPlan?.(PLAN, undefined as never);
+  view.onPlan?.(PLAN, undefined as never, []);
   view.onPhase?.('network');
   view.onPhase?.('3 replicas serving');
   view.onRunning?.(progress);

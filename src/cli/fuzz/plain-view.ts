@@ -11,7 +11,6 @@ import type { FuzzObserver } from '../../harness/runner/fuzz-run.ts';
 import type { FaultRecord } from '../../harness/runner/nemesis-run.ts';
 import { outcomeTexts } from '../../harness/runner/tally.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
-import { warningsOf } from '../../harness/plan/plan-warnings.ts';
 import { headline } from './headline.ts';
 
 const EVERY_MS = 3000;
@@ -40,11 +39,11 @@ export function plainView(
   };
   const close = (): void => timers.forEach((timer) => clearInterval(timer));
   return {
-    onPlan(made) {
+    onPlan(made, _directory, warnings) {
       plan = made;
       write(headline(made));
       for (const { kind, reason } of made.skipped) write(`  skipped ${kind}: ${reason}`);
-      for (const warning of warningsOf(made)) write(warningLine(warning));
+      for (const warning of warnings) write(warningLine(warning));
     },
     onPhase(text) {
       endStep();

@@ -14,7 +14,7 @@ import { runFolder } from '../../history/store.ts';
 import { writeWhole } from '../../history/write-whole.ts';
 import { Attempts } from '../../harness/runner/attempts.ts';
 import { readRun } from '../../harness/runner/read-run.ts';
-import { evidenceOf } from '../../harness/runner/results.ts';
+import { evidenceOf } from '../../checkers/analyze/verdict-document.ts';
 import {
   type ExplicitPlan,
   explicit,

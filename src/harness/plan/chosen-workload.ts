@@ -1,31 +1,31 @@
 /** The workload of a run: the one that was asked for, or the first that the replicas' protocol serves. */
 import { UserError } from '../../base/user-error.ts';
 import type { Workload } from '../clients/workload.ts';
-import type { Protocol } from '../../kv/protocols/protocol.ts';
 import { planBugs } from './make-plan.ts';
 import type { PlanRequest } from './plan-request.ts';
-import { type Loaded, loadWorkload, WORKLOADS } from './user-modules.ts';
+import { loadWorkload, WORKLOADS } from './user-modules.ts';
+import type { Loaded } from '../../base/modules/user-module.ts';
+import type { Subject } from '../subject.ts';
 
 /**
  * Throws a `UserError` where our own replicas do not serve all that it needs, unless `--mix` says what to leave
  * out: a run that leaves out half of a workload unasked would look like more than it is.
- * @param protocol undefined: a foreign system, whose workload leaves out what it does not have
  */
 export async function chosenWorkload(
   request: PlanRequest,
-  protocol: Protocol | undefined,
+  subject: Subject,
 ): Promise<Loaded<Workload>> {
-  const needed = planBugs(request.bugs ?? [], protocol).flatMap(({ run }) => run?.workload ?? []);
+  const needed = planBugs(request.bugs ?? [], subject).flatMap(({ run }) => run?.workload ?? []);
   const name = request.workload ?? needed[0];
-  if (protocol === undefined) return loadWorkload(name ?? (WORKLOADS[0] as string));
-  const isServed = (f: string): boolean => protocol.operations.includes(f);
+  if (subject.strictWorkloads !== true) return loadWorkload(name ?? (WORKLOADS[0] as string));
+  const isServed = (f: string): boolean => subject.target.operations.includes(f);
   if (name === undefined) return firstOf(isServed);
   const found = await loadWorkload(name);
   const missing = found.value.needs.filter((f) => !isServed(f));
   if (missing.length === 0 || request.mix !== undefined) return found;
   const fitting = (await allOf(isServed)).map(({ value }) => value.name);
   throw new UserError(
-    `the workload ${found.value.name} needs ${missing.join(', ')}, which ${protocol.name} does not serve.`,
+    `the workload ${found.value.name} needs ${missing.join(', ')}, which ${subject.target.name} does not serve.`,
     `Choose one that fits with --workload: ${fitting.join(', ')}.`,
   );
 }

@@ -2,12 +2,13 @@ import { describe, expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
 import type { Workload } from '../clients/workload.ts';
 import { FAULT_KINDS, type Nemesis } from '../nemesis/fault.ts';
-import { loadProtocol } from '../../kv/protocols/protocols.ts';
+import store from '../../kv/target.ts';
 import type { Capabilities } from '../target.ts';
 import rmw from '../../../workloads/rmw.ts';
 import { makePlan } from './make-plan.ts';
 import type { PlanContext } from './plan-context.ts';
 import { againLine, type PlanRequest } from './plan-request.ts';
+import { resolveSubject } from './resolve-subject.ts';
 
 const workload: Workload = {
   name: 'mine',
@@ -31,11 +32,13 @@ const context: PlanContext = {
   system: 'hermes',
   operations: ['read', 'write', 'cas', 'getset', 'add'],
   modes: [],
-  protocol: loadProtocol('hermes'),
+  subject: store.createSubject({}),
   able,
   workload,
   nemeses: new Map(),
 };
+
+const external = { subject: await resolveSubject({ system: 'etcd' }) };
 
 const plan = (request: PlanRequest, more: Partial<PlanContext> = {}) =>
   makePlan(request, 7, { ...context, ...more });
@@ -48,7 +51,6 @@ describe('a plan', () => {
   });
 
   test('of a simulated run has neither an initial check nor a final write', () => {
-    const external = { protocol: undefined };
     expect(plan({}, external)).toMatchObject({
       initialCheck: { operations: ['read', 'write'] },
       final: { writeMs: 30_000 },
@@ -232,7 +234,7 @@ describe('what stops here', () => {
   });
 
   test('bugs of a foreign system', () => {
-    expect(() => plan({ bugs: ['M1'] }, { protocol: undefined })).toThrow(/our own replicas/);
+    expect(() => plan({ bugs: ['M1'] }, external)).toThrow(/only into the built-in store/);
   });
 });
 

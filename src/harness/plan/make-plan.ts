@@ -10,12 +10,8 @@ import { UserError } from '../../base/user-error.ts';
 import { CHECKER_NAMES } from '../../checkers/check-names.ts';
 import { MODEL_NAMES, isConsistencyModel } from '../../checkers/elle/models.ts';
 import { scheduleEndNs } from '../nemesis/fault-schedule.ts';
-import type { BugInfo } from '../../kv/protocols/bug-info.ts';
-import { bugNamed } from '../../kv/protocols/bug-named.ts';
-import type { Protocol } from '../../kv/protocols/protocol.ts';
-import { drawConditions } from '../../kv/sim/conditions.ts';
 import { patternsOf } from '../../checkers/analyze/log-patterns.ts';
-import { given } from '../runner/given.ts';
+import { given } from '../../base/given.ts';
 import type { Plan } from './plan.ts';
 import type { PlanContext } from './plan-context.ts';
 import { planNemesis } from './plan-nemesis.ts';
@@ -29,6 +25,7 @@ import {
   planTxnLength,
   usedOperations,
 } from './plan-workload.ts';
+import type { InjectableBug, Subject } from '../subject.ts';
 
 const DEFAULT_NODES = 5;
 const DEFAULT_CLIENTS = 5;
@@ -49,7 +46,8 @@ const MANY_OPS = 1_000_000;
 
 /** Throws a `UserError` on what a person can mend. */
 export function makePlan(asked: PlanRequest, seed: number, context: PlanContext): Plan {
-  const bugs = planBugs(asked.bugs ?? [], context.protocol);
+  const { subject } = context;
+  const bugs = planBugs(asked.bugs ?? [], subject);
   const request = withNeeds(withoutSecrets(asked), bugs);
   const nodes = context.nodes ?? planNodes(request.nodes ?? context.usualNodes);
   const scale = positive('--time-scale', request.timeScale ?? 1);
@@ -65,12 +63,13 @@ export function makePlan(asked: PlanRequest, seed: number, context: PlanContext)
     context,
   );
   const isReal = context.runtime !== 'sim';
+  const simulator = isReal ? undefined : subject.simulator;
   return Object.freeze<Plan>({
     format: 'hermes-plan/1',
     version: context.version,
     commit: context.commit,
     seed,
-    protocol: context.protocol?.name ?? '',
+    protocol: subject.protocol ?? '',
     ...planMode(request.mode ?? context.mode, context),
     ...planExpect(request.expect),
     ...given({ caveat: planCaveat(request, context) }),
@@ -80,7 +79,7 @@ export function makePlan(asked: PlanRequest, seed: number, context: PlanContext)
     runtime: context.runtime,
     ...given({ hosts }),
     nodes,
-    options: planOptions(request.options ?? [], bugs, context.protocol),
+    options: planOptions(request.options ?? [], bugs, subject.options ?? []),
     timing: { scale },
     workload: {
       name: workload.name,
@@ -108,8 +107,8 @@ export function makePlan(asked: PlanRequest, seed: number, context: PlanContext)
     nemesis: nemesis.words,
     faults,
     skipped: nemesis.schedule.skipped,
-    ...(!isReal && {
-      sim: drawConditions(random(seed).split('sim'), nodes.length),
+    ...(simulator !== undefined && {
+      sim: simulator.drawConditions(random(seed).split('sim'), nodes.length),
     }),
     ...storeWide,
     ...planPanicPatterns(request.panicPatterns),
@@ -129,17 +128,13 @@ export function makePlan(asked: PlanRequest, seed: number, context: PlanContext)
 }
 
 /** Bugs by name or by number in the zoo, in the order given. */
-export function planBugs(
-  names: readonly string[],
-  protocol: Protocol | undefined,
-): readonly BugInfo[] {
+export function planBugs(names: readonly string[], subject: Subject): readonly InjectableBug[] {
   return names.map((name) => {
-    if (protocol === undefined)
-      throw new UserError(
-        '--bug plants bugs in our own replicas only.',
-        'Leave it out, or leave out --system.',
-      );
-    return bugNamed(protocol, name);
+    if (subject.findBug !== undefined) return subject.findBug(name);
+    throw new UserError(
+      '--bug injects bugs only into the built-in store.',
+      'Remove either --bug or --target.',
+    );
   });
 }
 
@@ -178,8 +173,8 @@ function planCaveat(request: PlanRequest, context: PlanContext): string | undefi
 
 /** The built-in store's client is verified by its own tests, and the responses in a user's workload are not known. */
 function needsInitialCheck(request: PlanRequest, context: PlanContext): boolean {
-  const hasOwnClient = context.protocol !== undefined && context.client === undefined;
-  return request.skipInitialCheck !== true && !hasOwnClient && context.module === undefined;
+  const isTrusted = context.subject.trustedClient === true && context.client === undefined;
+  return request.skipInitialCheck !== true && !isTrusted && context.module === undefined;
 }
 
 /** Removes store-wide operations from the default mix. Those that `--mix` names are refused when the run starts. */
@@ -213,7 +208,7 @@ function planExpect(names: readonly string[] | undefined): Pick<Plan, 'expect'> 
 }
 
 /** The request, completed by what the planted bugs need where nothing was asked for. */
-function withNeeds(request: PlanRequest, bugs: readonly BugInfo[]): PlanRequest {
+function withNeeds(request: PlanRequest, bugs: readonly InjectableBug[]): PlanRequest {
   const needs = bugs.flatMap(({ run }) => (run === undefined ? [] : [run]));
   type Need = (typeof needs)[number];
   const first = <K extends keyof Need>(name: K): Need[K] | undefined =>
@@ -296,8 +291,8 @@ function planTimeLimit(seconds: number | undefined, endNs: number): number {
 
 export function planOptions(
   texts: readonly string[],
-  bugs: readonly BugInfo[],
-  protocol: Protocol | undefined,
+  bugs: readonly InjectableBug[],
+  known: readonly string[],
 ): Plan['options'] {
   const chosen: Record<string, boolean | number> = Object.assign(
     {},
@@ -305,10 +300,10 @@ export function planOptions(
   );
   for (const part of texts.flatMap((text) => text.split(','))) {
     const [, name = '', value = 'true'] = /^\s*([\w-]+)(?:=(true|false|\d+))?\s*$/.exec(part) ?? [];
-    if (protocol?.options[name] === undefined) {
+    if (!known.includes(name)) {
       throw new UserError(
         `--option ${part.trim()}: there is no such option.`,
-        `Options: ${Object.keys(protocol?.options ?? {}).join(', ') || 'none for this system'}.`,
+        `Options: ${known.join(', ') || 'none for this system'}.`,
       );
     }
     chosen[name] = value === 'true' || value === 'false' ? value === 'true' : Number(value);

@@ -6,14 +6,12 @@ import { refuseHosts } from '../cluster/hosts/host-names.ts';
 import { AT_CAPABILITIES, nodesAt, openAt } from '../cluster/open-at.ts';
 import { attachCluster } from '../cluster/open-cluster.ts';
 import { runtimeOf } from '../cluster/runtimes.ts';
-import type { Protocol } from '../../kv/protocols/protocol.ts';
-import { simCapabilities } from '../../kv/sim/sim-system.ts';
 import type { Capabilities, System, Target } from '../target.ts';
 import { redactAddresses } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
-import { openSimulated } from '../../kv/simulate/simulated-place.ts';
 import type { Plan } from './plan.ts';
 import type { PlanRequest } from './plan-request.ts';
+import type { Subject } from '../subject.ts';
 
 export interface OpenOptions {
   /** Unique among the clusters of this user; also the prefix of the run's keys. */
@@ -33,16 +31,15 @@ export interface Place {
   open(plan: Plan, target: Target, options: OpenOptions): Promise<System>;
 }
 
-/** `probe`: a target of the system, to learn what can be done to it. Throws a `UserError`. */
+/** Throws a `UserError` if the requested runtime or cluster is unavailable. */
 export async function placeOf(
   request: PlanRequest,
-  probe: Target,
+  { target: probe, simulator }: Subject,
   workload: Workload,
-  protocol: Protocol | undefined,
 ): Promise<Place> {
   if (request.address !== undefined) return othersCluster(request.address, probe);
   if (request.cluster !== undefined) return runningCluster(request.cluster, probe);
-  if (isSimulated(request)) return simulatedCluster(request, workload, protocol);
+  if (isSimulated(request)) return simulatedCluster(request, workload, simulator);
   return ownCluster(request, probe);
 }
 
@@ -59,9 +56,9 @@ export function isSimulated(request: PlanRequest): boolean {
 function simulatedCluster(
   request: PlanRequest,
   workload: Workload,
-  protocol: Protocol | undefined,
+  simulator: Subject['simulator'],
 ): Place {
-  if (protocol === undefined)
+  if (simulator === undefined)
     throw new UserError(
       `--runtime sim cannot run ${request.system}: it runs machines, not programs.`,
       'Leave out --target for our own replicas, or choose process, netns or docker.',
@@ -70,10 +67,10 @@ function simulatedCluster(
   refuseHosts(request.hosts, 'sim');
   return {
     runtime: 'sim',
-    able: simCapabilities(protocol),
+    able: simulator.capabilities,
     nodes: undefined,
     open: (plan, _target, options) =>
-      openSimulated(plan, workload, { ...options, trace: options.trace !== false }),
+      simulator.open(plan, workload, { ...options, trace: options.trace !== false }),
   };
 }
 

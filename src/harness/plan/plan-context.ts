@@ -4,8 +4,8 @@ import type { NodeName, OpName } from '../../base/operation.ts';
 import type { Build } from '../target/find-program.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { Nemesis } from '../nemesis/fault.ts';
-import type { Protocol } from '../../kv/protocols/protocol.ts';
 import type { Capabilities } from '../target.ts';
+import type { Subject } from '../subject.ts';
 
 /** What was found out about the system, the machine and the user's files. */
 export interface PlanContext {
@@ -35,8 +35,7 @@ export interface PlanContext {
   readonly usualNodes?: number;
   /** Time in which a node that leads is replaced; absent: shorter than any fault. */
   readonly failoverMs?: number;
-  /** Of our own replicas; undefined for a foreign system. */
-  readonly protocol: Protocol | undefined;
+  readonly subject: Subject;
   readonly able: Capabilities;
   readonly workload: Workload;
   /** Where a user's workload came from. */

@@ -5,11 +5,11 @@ import { UserError } from '../../base/user-error.ts';
 import type { FaultKind, Nemesis, Schedule } from '../nemesis/fault.ts';
 import { customSchedule, makeSchedule } from '../nemesis/fault-schedule.ts';
 import { type FaultChoice, nemesisText, parseNemesis } from '../nemesis/nemesis.ts';
-import type { BugInfo } from '../../kv/protocols/bug-info.ts';
 import type { PlanContext } from './plan-context.ts';
 import { positive } from './plan-numbers.ts';
 import { joins } from './plan-workload.ts';
 import type { PlanRequest } from './plan-request.ts';
+import type { InjectableBug } from '../subject.ts';
 
 /** The kinds of faults in a run that asks for none in particular, as far as they can be done. */
 export const DEFAULT_NEMESIS = ['partition', 'pause', 'kill', 'disconnect', 'messages'] as const;
@@ -41,7 +41,7 @@ export function workNs(
 /** The schedule, and the words that ask for it again. */
 export function planNemesis(
   request: PlanRequest,
-  bugs: readonly BugInfo[],
+  bugs: readonly InjectableBug[],
   context: PlanContext,
   nodes: readonly NodeName[],
   clients: number,
@@ -126,19 +126,19 @@ function fitting(
 /** A single node with a disk may be killed, since its data stays. */
 function forOne(
   choice: FaultChoice,
-  { protocol }: PlanContext,
+  { subject }: PlanContext,
   nodes: readonly NodeName[],
 ): FaultChoice {
   const dies = choice.kind === 'kill' && !choice.shapesNamed;
-  return dies && nodes.length === 1 && protocol === undefined
+  return dies && nodes.length === 1 && subject.volatile !== true
     ? { ...choice, shapes: ['all'] }
     : choice;
 }
 
 /** What the planted bugs need, or the usual kinds; those that cannot be done here are left out. */
 function defaultMix(
-  bugs: readonly BugInfo[],
-  { able, protocol }: PlanContext,
+  bugs: readonly InjectableBug[],
+  { able, subject }: PlanContext,
   nodes: readonly NodeName[],
 ): FaultChoice[] {
   const needed = bugs.flatMap(({ run }) => (run?.nemesis === undefined ? [] : [run.nemesis]));
@@ -146,7 +146,8 @@ function defaultMix(
     const wanted = needed.filter((text) => text !== 'none');
     return parseNemesis(wanted.length === 0 ? ['none'] : wanted);
   }
-  const usual = nodes.length > 1 ? DEFAULT_NEMESIS : protocol === undefined ? ALONE : ['pause:all'];
+  const usual =
+    nodes.length > 1 ? DEFAULT_NEMESIS : subject.volatile === true ? ['pause:all'] : ALONE;
   const kinds = usual.filter((word) => able[word.split(':', 1)[0] as FaultKind] === true);
   return parseNemesis(kinds.length === 0 ? ['none'] : kinds);
 }

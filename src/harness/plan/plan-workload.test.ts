@@ -4,7 +4,6 @@ import { UserError } from '../../base/user-error.ts';
 import listAppend from '../../../workloads/list-append.ts';
 import rmw from '../../../workloads/rmw.ts';
 import type { Workload } from '../clients/workload.ts';
-import { loadProtocol } from '../../kv/protocols/protocols.ts';
 import type { PlanContext } from './plan-context.ts';
 import { againLine } from './plan-request.ts';
 import { planMix, planTxnLength } from './plan-workload.ts';
@@ -13,9 +12,8 @@ const lists = listAppend as Workload;
 const hermes = {
   system: 'hermes',
   operations: ['read', 'write', 'append'],
-  protocol: loadProtocol('hermes'),
 } as unknown as PlanContext;
-const bank = { system: 'bank', operations: ['txn'], protocol: undefined } as unknown as PlanContext;
+const bank = { system: 'bank', operations: ['txn'] } as unknown as PlanContext;
 
 describe('--max-txn-length', () => {
   test('a system with transactions gets some, four long unless asked otherwise', () => {
@@ -40,7 +38,7 @@ describe('--max-txn-length', () => {
     expect(planTxnLength(undefined, lists, hermes)).toEqual({});
     expect(planTxnLength(1, lists, hermes)).toEqual({});
     expect(() => planTxnLength(2, lists, hermes)).toThrow(
-      /orders the operations of each key by itself/,
+      /hermes does not support multi-key transactions/,
     );
   });
 

@@ -95,12 +95,8 @@ export function planTxnLength(
       `--max-txn-length ${asked}: the workload ${workload.name} has no transactions.`,
       'Choose one that has: --workload list-append, or rw-register.',
     );
-  const why =
-    context.protocol === undefined
-      ? `${context.system} does not name txn among its operations`
-      : `${context.protocol.name} orders the operations of each key by itself, so that nothing makes several of them one`;
   throw new UserError(
-    `--max-txn-length ${asked}: ${why}.`,
+    `--max-txn-length ${asked}: ${context.system} does not support multi-key transactions.`,
     'Leave it at 1 (an append, a write or a read each), or test a system with transactions: --target ./target.ts, with txn among its operations.',
   );
 }

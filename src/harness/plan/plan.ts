@@ -6,7 +6,7 @@ import type { PlannedOperation } from '../clients/crew.ts';
 import type { KeyPoolOptions } from '../clients/key-pool.ts';
 import type { Pacing } from '../clients/pacing.ts';
 import type { Fault, Schedule } from '../nemesis/fault.ts';
-import type { SimConditions } from '../../kv/sim/conditions.ts';
+import type { SimConditions } from './sim-conditions.ts';
 
 export interface Plan {
   readonly format: 'hermes-plan/1';

@@ -5,30 +5,27 @@
 import { randomBytes } from 'node:crypto';
 import { join, resolve } from 'node:path';
 import { MASK, redactAddresses, rememberSecrets } from '../../base/secrets.ts';
-import type { Wire } from '../../kv/codec/translate.ts';
 import { UserError } from '../../base/user-error.ts';
 import { engineOf, isHere } from '../cluster/docker/engine.ts';
 import type { Build } from '../target/find-program.ts';
-import { replicaTarget } from '../../kv/target/replica.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { Nemesis } from '../nemesis/fault.ts';
-import type { Protocol } from '../../kv/protocols/protocol.ts';
-import type { System, Target } from '../target.ts';
-import { resolveBin } from '../../maelstrom/nodes/nodes.ts';
+import type { System } from '../target.ts';
+import { resolveBin } from '../../base/resolve-bin.ts';
 import { type BuildInfo, buildInfo } from '../runner/build-info.ts';
-import { given } from '../runner/given.ts';
-import { buildFor, usedIn } from './build-for.ts';
-import { CLIENT_OPERATIONS, driveBy, UNKNOWN_SYSTEM } from '../runner/client-program.ts';
+import { given } from '../../base/given.ts';
+import { CLIENT_OPERATIONS, driveBy } from '../runner/client-program.ts';
 import { chosenWorkload } from './chosen-workload.ts';
 import { type Made, madeAs } from './made-as.ts';
 import { type OpenOptions, type Place, placeOf } from './place.ts';
 import type { PlanContext } from './plan-context.ts';
 import type { Plan } from './plan.ts';
-import { type PlanRequest, withoutSecrets } from './plan-request.ts';
+import type { PlanRequest } from './plan-request.ts';
 import { usedOperations } from './plan-workload.ts';
-import { protocolOf } from './protocol-of.ts';
-import { isPath, type Loaded, loadNemesis, loadTarget } from './user-modules.ts';
-import { wireOf } from './wire-of.ts';
+import { loadNemesis } from './user-modules.ts';
+import { isPath, type Loaded } from '../../base/modules/user-module.ts';
+import { resolveSubject } from './resolve-subject.ts';
+import type { Subject } from '../subject.ts';
 
 export interface TestSetup {
   readonly request: PlanRequest;
@@ -40,39 +37,22 @@ export interface TestSetup {
 /** Throws a `UserError` for unknown names. */
 export async function prepareTest(request: PlanRequest): Promise<TestSetup> {
   rememberSecrets(process.env);
-  const masked = withoutSecrets(request);
   refuseMasks([request.address, ...(request.args ?? [])]);
-  for (const [flag, value] of [
-    ['bin', request.bin],
-    ['image', request.image],
-    ['arg', masked.args?.[0]],
-  ] as const)
-    if (value !== undefined && !isForeign(request.system))
-      throw new UserError(`--${flag} ${value}: of which system?`, 'Name it, as in --target etcd.');
   const build = await buildInfo();
   const made = request.cluster === undefined ? {} : await madeAs(request.cluster);
-  const foreign = await foreignTarget(request.system ?? made.system, request);
-  if (foreign?.module === undefined) refuseUrls(request.address);
-  const protocol =
-    foreign === undefined ? protocolOf(request.protocol ?? made.protocol, request.bugs) : undefined;
-  const workload = await chosenWorkload(request, protocol);
-  const target = (plan: Plan, run: string, traceDir?: string): Target =>
-    foreign === undefined
-      ? ownTarget(plan, run, workload.value, traceDir)
-      : usedIn(plan.runtime, foreign.value, {
-          ...plan,
-          args: request.args ?? plan.args,
-          mode: plan.mode?.name,
-        });
-  const probeTarget = foreign?.value ?? replicaTarget({ protocol: protocol?.name ?? '' });
-  const place = await placeOf(request, probeTarget, workload.value, protocol);
-  const program =
-    foreign === undefined || (request.cluster ?? request.address) !== undefined
-      ? undefined
-      : await buildFor(place.runtime, foreign.value, request);
+  const subject = await resolveSubject({
+    ...request,
+    system: request.system ?? made.system,
+    protocol: request.protocol ?? made.protocol,
+  });
+  if (subject.module === undefined) refuseUrls(request.address);
+  const workload = await chosenWorkload(request, subject);
+  const place = await placeOf(request, subject, workload.value);
+  const isRunning = (request.cluster ?? request.address) !== undefined;
+  const program = isRunning ? undefined : await subject.findBuild?.(place.runtime);
   const client =
     request.client === undefined ? undefined : await resolveBin(request.client, '--client');
-  const found = { build, workload, protocol, foreign, place, made, program, client };
+  const found = { build, workload, subject, place, made, program, client };
   const context = await contextOf(request, found);
   return {
     request,
@@ -80,12 +60,12 @@ export async function prepareTest(request: PlanRequest): Promise<TestSetup> {
     open: async (plan, options) => {
       refuseMasks(request.args ?? plan.args ?? []);
       refuseStoreWide(plan, context);
-      const traced = options.trace !== false && (await canTrace(plan, request, options.trace));
+      const traced =
+        options.trace !== false && (await canTrace(subject, plan, request, options.trace));
       const traceDir = traced ? resolve(options.logDir) : undefined;
       // Other runs on a shared cluster, earlier or from other machines, may have the same process id.
-      const lives = (request.cluster ?? request.address) !== undefined;
-      const run = lives ? `${options.run}-${randomBytes(4).toString('hex')}` : options.run;
-      const own = target(plan, run, traceDir);
+      const run = isRunning ? `${options.run}-${randomBytes(4).toString('hex')}` : options.run;
+      const own = subject.createTarget(plan, { name: run, workload: workload.value, traceDir });
       const log = join(options.logDir, 'clients.log');
       const asked =
         plan.client === undefined ? own : driveBy(own, plan.client, plan.mode?.name, log);
@@ -97,8 +77,7 @@ export async function prepareTest(request: PlanRequest): Promise<TestSetup> {
 interface Found {
   readonly build: BuildInfo;
   readonly workload: Loaded<Workload>;
-  readonly protocol: Protocol | undefined;
-  readonly foreign: Loaded<Target> | undefined;
+  readonly subject: Subject;
   readonly place: Place;
   readonly made: Made;
   readonly program: Build | undefined;
@@ -106,11 +85,10 @@ interface Found {
 }
 
 async function contextOf(request: PlanRequest, found: Found): Promise<PlanContext> {
-  const { build, workload, protocol, foreign, place, made, program, client } = found;
+  const { build, workload, subject, place, made, program, client } = found;
   const nemeses = await loadNemeses(request.nemesis ?? []);
-  const tested = foreign?.value ?? protocol;
-  const { name: system = '', operations = [], modes = [] } = tested ?? {};
-  const { usualNodes, failoverMs, storeWide, panicPatterns } = foreign?.value ?? {};
+  const { modes, target } = subject;
+  const { name: system, operations, usualNodes, failoverMs, storeWide, panicPatterns } = target;
   return {
     ...build,
     runtime: place.runtime,
@@ -118,32 +96,14 @@ async function contextOf(request: PlanRequest, found: Found): Promise<PlanContex
     operations: client === undefined ? operations : CLIENT_OPERATIONS,
     modes,
     ...(modes.some(({ name }) => name === made.mode) && { mode: made.mode }),
-    protocol,
+    subject,
     able: place.able,
     workload: workload.value,
     nemeses,
-    ...given({ hosts: request.hosts, target: foreign?.module, build: program, client }),
+    ...given({ hosts: request.hosts, target: subject.module, build: program, client }),
     ...given({ panicPatterns, storeWide: request.address === undefined ? undefined : storeWide }),
     ...given({ usualNodes, failoverMs, module: workload.module, nodes: place.nodes }),
   };
-}
-
-/** Names of our own replicas, in the plans of earlier versions too. */
-const OWN: readonly (string | undefined)[] = [undefined, 'replica', 'hermes'];
-
-function isForeign(system: string | undefined): system is string {
-  return !OWN.includes(system);
-}
-
-/** With `--client` and `--address` but no `--target`, the nodes may be any system. */
-async function foreignTarget(
-  system: string | undefined,
-  { client, address, protocol }: PlanRequest,
-): Promise<Loaded<Target> | undefined> {
-  if (isForeign(system)) return loadTarget(system);
-  const isUnknown =
-    client !== undefined && address !== undefined && (system ?? protocol) === undefined;
-  return isUnknown ? { value: UNKNOWN_SYSTEM, module: undefined } : undefined;
 }
 
 /** A built-in client would take a URL for a host name, and send its password to the DNS resolver. */
@@ -186,33 +146,15 @@ async function loadNemeses(texts: readonly string[]): Promise<ReadonlyMap<string
 
 /** True: replicas can write traces. A trace has the times of this machine's clock, so the replicas must run here. */
 async function canTrace(
-  { runtime, protocol, hosts }: Plan,
+  subject: Subject,
+  { runtime, hosts }: Plan,
   { dockerHost }: PlanRequest,
   wanted: true | 'if possible',
 ): Promise<boolean> {
   const far =
     hosts !== undefined || (runtime === 'docker' && !isHere((await engineOf(dockerHost)).address));
-  if (!far && protocol !== '') return true;
+  if (!far && subject.gatherTrace !== undefined) return true;
   if (wanted === 'if possible') return false;
   const why = far ? 'the machine of the nodes has another clock' : 'a foreign system writes none';
   throw new UserError(`--trace: ${why}.`, 'Leave it out, or run our own replicas on this machine.');
-}
-
-/** Put before the number of each key. Each run has its own, so that it never sees values of earlier runs. */
-export function keyPrefixOf(run: string): string {
-  return `k${run}:`;
-}
-
-function ownTarget(plan: Plan, run: string, workload: Workload, traceDir?: string): Target {
-  const wire: Wire = { keyPrefix: keyPrefixOf(run), ...wireOf(plan, workload) };
-  const { protocol, mode, bugs, options, timing } = plan;
-  return replicaTarget({
-    protocol,
-    ...(mode !== undefined && { mode: mode.name }),
-    bugs,
-    options,
-    timeScale: timing.scale,
-    wire,
-    ...(traceDir !== undefined && { traceDir }),
-  });
 }

@@ -3,14 +3,8 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
 import { testFolder } from '../../history/folder.case.ts';
-import {
-  loadChecker,
-  loadModel,
-  loadNemesis,
-  loadTarget,
-  loadWorkload,
-  WORKLOADS,
-} from './user-modules.ts';
+import { loadNemesis, loadTarget, loadWorkload, WORKLOADS } from './user-modules.ts';
+import { loadChecker, loadModel } from '../../checkers/analyze/user-modules.ts';
 
 const dir = testFolder();
 

@@ -11,10 +11,13 @@ import { NodeProcess } from '../wire/node-protocol/node-process.ts';
 import { KEY_DOES_NOT_EXIST, RpcError } from '../wire/node-protocol/errors.ts';
 import { checkedAnswer } from '../wire/node-protocol/form.ts';
 import { type Body, readMessage } from '../wire/node-protocol/message.ts';
-import { linKv } from '../../maelstrom/workloads/lin-kv.ts';
-import { txnListAppend, txnRwRegister } from '../../maelstrom/workloads/transactions.ts';
-import type { Ask, WorkloadOptions } from '../../maelstrom/workloads/workload.ts';
+import type { Ask } from '../wire/node-protocol/requests.ts';
 import type { Client, NodeInfo, Target } from '../target.ts';
+import {
+  type MicroOperation,
+  requestRegister,
+  requestTransaction,
+} from '../wire/node-protocol/requests.ts';
 
 /** What can be asked for in that protocol. */
 export const CLIENT_OPERATIONS = ['read', 'write', 'cas', 'txn'] as const;
@@ -131,14 +134,10 @@ class ProgramClient implements Client {
   }
 
   async #invoke({ f, key, value }: Op): Promise<Value> {
-    if (f === 'txn') {
-      const isList = (value as readonly [string][]).every(([step]) => step !== 'w');
-      const workload = isList ? txnListAppend : txnRwRegister;
-      const done = workload.connect(this.#ask, this.#node, OPTIONS).invoke({ f, value });
-      return (await done) as Value;
-    }
-    const answer = linKv.connect(this.#ask, this.#node, OPTIONS).invoke({ f, value: [key, value] });
-    return ((await answer) as readonly [number, Value])[1];
+    if (f !== 'txn') return (await requestRegister(this.#ask, [f, key, value])) as Value;
+    const txn = value as readonly MicroOperation[];
+    const write = txn.some(([step]) => step === 'w') ? 'w' : 'append';
+    return (await requestTransaction(this.#ask, txn, write)) as Value;
   }
 
   /** Without a time-out: the session has one, and then closes the client. */
@@ -160,9 +159,6 @@ class ProgramClient implements Client {
     } else if (message.body.in_reply_to === this.#last) this.#take(message.body);
   }
 }
-
-/** The workloads want options, but none of them matters to a client. */
-const OPTIONS = { latencyMs: 0 } as WorkloadOptions;
 
 /** Where the program finds its node, and all others where they are known. */
 function addressesOf(node: NodeInfo): Readonly<Record<string, string>> {

@@ -24,7 +24,6 @@ import { LostHosts, lostText } from './lost-hosts.ts';
 import { NemesisRun } from './nemesis-run.ts';
 import { NodeChanges, type TimedChange } from './node-changes.ts';
 import type { Plan } from '../plan/plan.ts';
-import { warningsOf } from '../plan/plan-warnings.ts';
 import type { Broken, Crash, Driven, Gone, Phase, Progress, SeenViolation } from './driven.ts';
 import type { RunClock } from './run-clock.ts';
 import { Tally } from './tally.ts';
@@ -39,6 +38,8 @@ export interface DriveOptions {
   readonly recorder: Recorder;
   /** Gets every event of the clients as it is recorded. */
   readonly follower?: Follower | undefined;
+  /** The limitations of the plan, which are repeated in the notes of the result. */
+  readonly warnings?: readonly string[];
   /** No further operation or fault once the follower has found a violation. */
   readonly stopOnViolation?: boolean | undefined;
   /** Lines of `events.jsonl`; absent: nobody wants them. */
@@ -89,7 +90,7 @@ export class Drive {
   constructor(options: DriveOptions) {
     this.#o = options;
     const { plan, system, recorder, workload } = options;
-    this.#notes.push(...warningsOf(plan));
+    this.#notes.push(...(options.warnings ?? []));
     const { keys, opsPerKey, distribution, mix, valueBytes, txnLength, shortValues } =
       plan.workload;
     this.#keys = new KeyPool({ keys, opsPerKey, distribution });

@@ -4,14 +4,11 @@ import { type Verdict, worst } from '../../checkers/verdict.ts';
 import { type FuzzObserver, type FuzzRunOptions, type FuzzResult, fuzzRun } from './fuzz-run.ts';
 import type { Results } from './results.ts';
 import type { ShardInfo } from '../plan/shard.ts';
-import type { SimulatedBatch } from '../../kv/simulate/simulated-batch.ts';
 import type { TestSetup } from '../plan/test-setup.ts';
 
 export interface Batch extends RunsJudged {
   /** In the order of the seeds; the last one is the only one that may not be valid. */
   readonly runs: readonly FuzzResult[];
-  /** The result of each seed of a simulated batch; then `runs` holds at most the one that was not valid. */
-  readonly simulated?: SimulatedBatch;
   /** Present if this was a part of a larger batch. */
   readonly shard?: ShardInfo;
 }

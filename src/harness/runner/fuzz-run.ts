@@ -17,7 +17,6 @@ import { Attempts } from './attempts.ts';
 import { type CheckLimits, checkFile } from '../../checkers/analyze/check-in-worker.ts';
 import { Drive } from './drive.ts';
 import type { Driven, Progress, SeenViolation } from './driven.ts';
-import { gatherTrace } from './gather-trace.ts';
 import { headerOf } from './history-header.ts';
 import { judge } from './judge.ts';
 import { patternsOf } from '../../checkers/analyze/log-patterns.ts';
@@ -31,8 +30,9 @@ import { againLine } from '../plan/plan-request.ts';
 import { readSamples } from './read-samples.ts';
 import { type LoopDelay, makeResults, type Results } from './results.ts';
 import { RunClock } from './run-clock.ts';
-import { keyPrefixOf, type TestSetup } from '../plan/test-setup.ts';
+import type { TestSetup } from '../plan/test-setup.ts';
 import type { Stops } from './stops.ts';
+import { listWarnings } from '../plan/plan-warnings.ts';
 
 export interface FuzzRunOptions extends Stops {
   readonly store: string;
@@ -71,7 +71,7 @@ export interface PagedRun extends DrawnRun {
 
 /** Callbacks for whoever watches a run. */
 export interface FuzzObserver {
-  onPlan?(plan: Plan, folder: RunFolder): void;
+  onPlan?(plan: Plan, folder: RunFolder, warnings: readonly string[]): void;
   /** A step of starting the system began. */
   onPhase?(phase: string): void;
   /** The first operation is about to begin; `look` shows the run whenever it is called. */
@@ -105,7 +105,7 @@ export async function fuzzRun(
     startedAt: new Date(),
   });
   await writeWhole(folder.plan, [`${JSON.stringify(plan, null, 2)}\n`]);
-  observer.onPlan?.(plan, folder);
+  observer.onPlan?.(plan, folder, listWarnings(plan, setup.context.subject));
   const opening = AbortSignal.any([options.interrupt, options.abort]);
   const run = runName();
   let system: System | undefined;
@@ -162,9 +162,8 @@ async function runOn(system: System, run: Run): Promise<FuzzResult> {
   const { history } = recorder;
   // A simulated run has written its trace as it went on.
   if ((options.trace ?? false) !== false && plan.sim === undefined) {
-    const keyPrefix = keyPrefixOf(run.name);
-    await attempts.try('gathering the trace', () =>
-      gatherTrace(folder.nodes, folder.trace, { beganUs, keyPrefix, history }),
+    await attempts.try('gathering the trace', async () =>
+      run.setup.context.subject.gatherTrace?.(folder, { name: run.name, beganUs, history }),
     );
   }
   const { draw, page } = options;
@@ -268,6 +267,7 @@ async function record(system: System, run: Run): Promise<Recorded> {
     clock,
     recorder,
     follower: new Follower(recorder.history.header),
+    warnings: listWarnings(plan, setup.context.subject),
     stopOnViolation: options.stopOnViolation,
     sample: (line) => events.push(line),
     onProgress: (look) => observer.onRunning?.(look),

@@ -2,7 +2,7 @@
 import { isConsistencyModel } from '../../checkers/elle/models.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { HistoryHeader } from '../../history/event.ts';
-import { given } from './given.ts';
+import { given } from '../../base/given.ts';
 import type { Plan } from '../plan/plan.ts';
 
 /** These checks fail on stale reads, so they run only if the mode promises them. */

@@ -25,7 +25,7 @@ import {
   wrongResponse,
 } from './doubts.ts';
 import type { Panic } from './panics.ts';
-import { given } from './given.ts';
+import { given } from '../../base/given.ts';
 
 export interface JudgeOptions {
   /** Faults may have had no effect (`--allow-missing-faults`). */

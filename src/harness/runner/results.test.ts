@@ -5,7 +5,8 @@ import type { HistoryEvent } from '../../history/event.ts';
 import type { RunFolder } from '../../history/store.ts';
 import type { FaultRecord } from './nemesis-run.ts';
 import type { Plan } from '../plan/plan.ts';
-import { type ResultParts, evidenceOf, makeResults } from './results.ts';
+import { type ResultParts, makeResults } from './results.ts';
+import { evidenceOf } from '../../checkers/analyze/verdict-document.ts';
 import { Tally } from './tally.ts';
 
 const MS = 1e6;

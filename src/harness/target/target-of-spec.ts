@@ -1,13 +1,9 @@
 /** Makes the target of a running cluster again, from how its first process described it. */
 import type { Target } from '../target.ts';
 import { importFile } from '../../base/modules/import-file.ts';
-import {
-  replicaTarget,
-  type ReplicaIdentity,
-  type ReplicaTargetOptions,
-} from '../../kv/target/replica.ts';
 import { usedAs } from './used-as.ts';
 import { isReplica, type TargetSecret, type TargetSpec } from './target-spec.ts';
+import { loadBuiltInStore } from './built-in-store.ts';
 
 /**
  * Undefined: nobody said how, or the user's file no longer has it. Without the cluster's `secret` it
@@ -17,11 +13,7 @@ export async function targetOfSpec(
   spec: TargetSpec,
   secret?: TargetSecret,
 ): Promise<Target | undefined> {
-  if (isReplica(spec))
-    return replicaTarget(
-      spec.options as unknown as ReplicaTargetOptions,
-      secret as unknown as ReplicaIdentity | undefined,
-    );
+  if (isReplica(spec)) return (await loadBuiltInStore()).restoreTarget(spec.options, secret);
   if (spec.kind === 'other') return undefined;
   const loaded = (await importFile(spec.path).catch(() => ({}))) as {
     default?: Target;
@@ -31,7 +23,7 @@ export async function targetOfSpec(
 
 /** What people call the target. */
 export function nameOfSpec(spec: TargetSpec): string {
-  if (isReplica(spec)) return (spec.options as unknown as ReplicaTargetOptions).protocol;
+  if (isReplica(spec)) return spec.options['protocol'] as string;
   return spec.name;
 }
 

@@ -1,7 +1,8 @@
 /** The planted bugs of all protocols, as `hermes bugs` shows them. */
-import type { BugInfo, BugNeeds } from '../protocols/bug-info.ts';
+import type { BugInfo } from '../protocols/bug-info.ts';
+import type { BugNeeds } from '../../harness/subject.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
-import { given } from '../../harness/runner/given.ts';
+import { given } from '../../base/given.ts';
 import { FLAGS } from '../../harness/plan/plan-request.ts';
 
 export interface ListedBug extends Pick<

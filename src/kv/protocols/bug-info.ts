@@ -1,24 +1,5 @@
 /** Planted bugs: what a protocol says of each, so that commands, docs and tests can hunt it. */
-
-/** What a run needs to show a bug, as the flags of `hermes fuzz` take it. */
-export interface BugNeeds {
-  /** Fault kinds, in the grammar of `--nemesis`. */
-  readonly nemesis?: string;
-  readonly workload?: string;
-  /** Weights of the workload's operations, as `--mix` takes them. */
-  readonly mix?: string;
-  readonly nodes?: number;
-  readonly keys?: number;
-  readonly opsPerKey?: number;
-  readonly concurrency?: string;
-  readonly ops?: number;
-  readonly timeLimitS?: number;
-  readonly nemesisIntervalS?: number;
-  /** With slower timers a restart is over before anybody suspects it. */
-  readonly timeScale?: number;
-  /** Why such runs cannot show it; absent: they can. */
-  readonly cannot?: string;
-}
+import type { BugNeeds } from '../../harness/subject.ts';
 
 /** A bug planted on purpose: a named switch of a machine, never on by default. */
 export interface BugInfo {

@@ -6,7 +6,7 @@ import { UserError } from '../../base/user-error.ts';
 import { clusterDir, FILES } from '../../harness/cluster/state/state-folder.ts';
 import { NODE_TRACE } from '../target/replica.ts';
 import type { RunFolder } from '../../history/store.ts';
-import { gathered, traceLines } from '../../harness/runner/gather-trace.ts';
+import { gathered, traceLines } from '../trace/gather-trace.ts';
 
 /** The trace of a run. Throws a `UserError` where none was written. */
 export async function runTrace(run: RunFolder): Promise<AsyncGenerator<TraceEvent>> {

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { formatScene, parseScene, sceneOf } from '../scene/scene.ts';
 import { parseRun } from '../sim/show.ts';
-import { packScene, unpackScene } from '../../web/scene-link.ts';
+import { packScene, unpackScene } from '../scene/scene-link.ts';
 import { namedTrace } from './named-trace.ts';
 import { isScene, replayScene } from './replay-scene.ts';
 import { sceneOfTrace } from './told-trace.ts';

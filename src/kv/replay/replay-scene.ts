@@ -2,8 +2,8 @@
 import { playScene } from '../scene/play-scene.ts';
 import { formatScene, parseScene, type Scene } from '../scene/scene.ts';
 import { drawText } from '../../base/diagram/draw-text.ts';
-import { pageLink } from '../../web/page-text.ts';
-import { packScene, unpackScene } from '../../web/scene-link.ts';
+import { pageLink } from '../scene/page-text.ts';
+import { packScene, unpackScene } from '../scene/scene-link.ts';
 
 /** Steps to play at most. A scene in which nothing went wrong by then counts as right. */
 const MOST_STEPS = 400;

@@ -9,7 +9,7 @@ import { writeWhole } from '../../history/write-whole.ts';
 import type { Attempts } from '../../harness/runner/attempts.ts';
 import type { RunText } from '../sim/show.ts';
 import { sceneOf } from '../scene/scene.ts';
-import { pageLink } from '../../web/page-text.ts';
+import { pageLink } from '../scene/page-text.ts';
 import type { ExplicitPlan } from '../../harness/shrink/shrink-plan.ts';
 import { filesOfSteps, type ShrunkSteps, shrinkSteps, titleOf } from './shrink-steps.ts';
 import { hasAnomaly, type Shown, type Trial } from '../../harness/shrink/shrink-trial.ts';

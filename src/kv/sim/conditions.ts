@@ -3,23 +3,7 @@
  * errors of the clocks. They are a part of the plan, drawn from its seed.
  */
 import type { Random } from '../../base/random.ts';
-import type { Ratio } from './network.ts';
-import type { ClockLaw } from './world-config.ts';
-
-/** Evenly distributed from `from` to `from + over`. */
-export type Span = readonly [from: number, over: number];
-
-export interface SimConditions {
-  /** Delay in one direction, µs; the part `slow` of the messages takes up to `slowFactor` times longer. */
-  readonly link: { readonly us: Span; readonly slow: Ratio; readonly slowFactor: number };
-  /** Delay between a client and its node in one direction, µs. */
-  readonly clientUs: Span;
-  readonly fsyncUs: Span;
-  /** From the start of a process until its machine boots, ms. */
-  readonly startMs: Span;
-  /** Clocks of the first nodes; nodes that are added later have true ones. */
-  readonly clocks: readonly ClockLaw[];
-}
+import type { Span, SimConditions } from '../../harness/plan/sim-conditions.ts';
 
 /** The most that a clock gains or loses, ppm. Clock faults stay this far from the bound of protocols. */
 const MOST_PPM = 90;

@@ -19,7 +19,7 @@ import {
   count,
   type PacketEffect,
 } from '../../harness/nemesis/link-effects.ts';
-import type { SimConditions } from './conditions.ts';
+import type { SimConditions } from '../../harness/plan/sim-conditions.ts';
 import { type Carrier, Network } from './network.ts';
 
 /** The most nodes; links are numbered `from · STRIDE + to`. */

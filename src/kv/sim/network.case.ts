@@ -1,7 +1,8 @@
 /** Networks for tests. */
 import type { NodeId } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
-import { type Carrier, happens, type LinkLaw, Network, type Ratio } from './network.ts';
+import { type Carrier, happens, type LinkLaw, Network } from './network.ts';
+import type { Ratio } from '../../harness/plan/sim-conditions.ts';
 
 export interface LossyLaw extends LinkLaw {
   readonly loss: Ratio;

@@ -1,9 +1,7 @@
 /** Delays messages and cuts links. The network says only when messages arrive; the driver delivers them. */
 import type { NodeId } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
-
-/** A probability: `numerator` of `denominator` cases. Integers, so that a seed gives the same run on every machine. */
-export type Ratio = readonly [numerator: number, denominator: number];
+import type { Ratio } from '../../harness/plan/sim-conditions.ts';
 
 /** How links treat messages. */
 export interface LinkLaw {

@@ -9,11 +9,12 @@ import type { NodeId } from '../../base/operation.ts';
 import { random, type Random } from '../../base/random.ts';
 import type { Timing } from '../protocols/machine.ts';
 import type { LossyLaw } from './network.case.ts';
-import type { Ratio } from './network.ts';
+import type { Ratio } from '../../harness/plan/sim-conditions.ts';
 import type { Mix } from './requests.case.ts';
 import { drawViews } from './scripted-views.case.ts';
 import { NO_DEADLINE } from './step.ts';
-import type { ClockLaw, KeyKind, WorldConfig } from './world-config.ts';
+import type { KeyKind, WorldConfig } from './world-config.ts';
+import type { ClockLaw } from '../../harness/plan/sim-conditions.ts';
 
 /** Something that goes wrong from `atUs` for `forUs` µs of true time, then is undone. */
 export type Disturbance = { readonly atUs: number; readonly forUs: number } & (

@@ -11,7 +11,8 @@ import type {
   DiskEffect,
   ProgramEffect,
 } from '../../harness/nemesis/program-effects.ts';
-import { type SimConditions, drawSpan } from './conditions.ts';
+import { drawSpan } from './conditions.ts';
+import type { SimConditions } from '../../harness/plan/sim-conditions.ts';
 import type { Driver } from './driver.ts';
 import type { FaultyNetwork } from './faulty-network.ts';
 

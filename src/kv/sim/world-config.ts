@@ -1,17 +1,10 @@
 /** The configuration of a simulated world. */
 import type { Wire } from '../codec/translate.ts';
 import type { Timing } from '../protocols/machine.ts';
+import type { ClockLaw } from '../../harness/plan/sim-conditions.ts';
 
 /** The type of a key. It has operations of one kind only, so that every answer can be read and judged. */
 export type KeyKind = 'register' | 'counter' | 'list';
-
-/** The error of a node's clock when the run begins. */
-export interface ClockLaw {
-  /** The time that it shows then, µs. */
-  readonly offsetUs: number;
-  /** How much it gains, in parts per million; negative: it loses. */
-  readonly ppm: number;
-}
 
 /** Everything that a world is made from. Together with the steps it is the whole run. */
 export interface WorldConfig {

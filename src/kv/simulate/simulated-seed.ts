@@ -1,8 +1,8 @@
 /** The result of one simulated seed, as plain data. */
-import { given } from '../../harness/runner/given.ts';
+import { given } from '../../base/given.ts';
 import type { Simulated, SimulatedFigures } from './simulate-plan.ts';
 import type { Results, RunOutcome } from '../../harness/runner/results.ts';
-import { verdictPart } from '../../harness/runner/results.ts';
+import { verdictPart } from '../../checkers/analyze/verdict-document.ts';
 import { againLine, type PlanRequest, type RunManner } from '../../harness/plan/plan-request.ts';
 
 /** What is kept of a seed; the names are those of `results.json`. */

@@ -5,7 +5,7 @@ import type { Workload } from '../../harness/clients/workload.ts';
 import { loadProtocol } from '../protocols/protocols.ts';
 import { SimSystem } from '../sim/sim-system.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
-import { wireOf } from '../../harness/plan/wire-of.ts';
+import { wireOf } from '../codec/wire-of.ts';
 
 export interface SimulatedSystemOptions {
   /** The machines' invariants are checked after every this many steps; 0: never. Default 1. */

@@ -10,17 +10,7 @@ import { WrongNode } from '../../harness/wrong-node.ts';
 import type { Reply } from '../../harness/wire/resp.ts';
 import { closedIfLate } from '../../harness/target/open-socket.ts';
 import { RespClient } from '../../harness/target/resp-client.ts';
-
-/** What a replica answered with an error. */
-export class Refused extends Error {
-  /** Without the code. */
-  readonly reason: string;
-
-  constructor(code: string, reason: string) {
-    super(`${code} ${reason}`);
-    this.reason = reason;
-  }
-}
+import { Refused } from '../../harness/target/refused.ts';
 
 /**
  * A connection to this node of this cluster and no other. Rejects with `WrongNode` if somebody else

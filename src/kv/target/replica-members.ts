@@ -3,7 +3,8 @@ import { nodeName } from '../../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import { mostNamed } from '../../harness/nemesis/standing.ts';
 import type { MemberChanges, NodeInfo } from '../../harness/target.ts';
-import { command, Refused, statusOf } from './replica-admin.ts';
+import { command, statusOf } from './replica-admin.ts';
+import { Refused } from '../../harness/target/refused.ts';
 
 /** Between two looks at a node that comes or goes, in ms. */
 const LOOK_EVERY_MS = 20;

@@ -1,9 +1,6 @@
 /** All nodes of a test: their programs, started together, told their names, and stopped with all that they started. */
-import { constants } from 'node:fs';
-import { access, realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { cut } from '../../base/cut.ts';
-import { UserError } from '../../base/user-error.ts';
 import type { Post } from '../network/network.ts';
 import { isClient, readMessage } from '../../harness/wire/node-protocol/message.ts';
 import { Connection } from '../clients/connection.ts';
@@ -40,22 +37,6 @@ export interface NodeExit {
 export function lastWords({ node, how, logged, said }: NodeExit): string {
   const last = [...logged, ...said].slice(-8).map((line) => `\n  ${cut(line, LINE_MAX)}`);
   return `Node ${node} ended ${how}.${last.length > 0 ? ` Its last lines:${last.join('')}` : ''}`;
-}
-
-/** The program behind a flag, links resolved; a `UserError` says what it is instead. */
-export async function resolveBin(bin: string, flag = '--bin'): Promise<string> {
-  const path = await realpath(bin).catch(() => {
-    throw new UserError(
-      `${flag} ${bin}: there is no such file.`,
-      'Name the program by its path, as ./node.',
-    );
-  });
-  if (!(await stat(path)).isFile())
-    throw new UserError(`${flag} ${bin} is a folder.`, 'Name the program in it.');
-  await access(path, constants.X_OK).catch(() => {
-    throw new UserError(`${flag} ${bin} cannot be executed.`, `chmod +x ${bin}`);
-  });
-  return path;
 }
 
 export class Nodes {

@@ -7,12 +7,13 @@ import { type Connected, completionOf } from '../clients/completion.ts';
 import type { TestEvent } from '../history.ts';
 import { type JournalEvent, readJournal, trafficOf } from '../network/journal.ts';
 import { seededServices } from '../network/services.ts';
-import { Nodes, type NodeExit, lastWords, resolveBin } from '../nodes/nodes.ts';
+import { Nodes, type NodeExit, lastWords } from '../nodes/nodes.ts';
+import { resolveBin } from '../../base/resolve-bin.ts';
 import { NoAnswer } from '../../harness/wire/node-protocol/errors.ts';
 import { checkedAnswer } from '../../harness/wire/node-protocol/form.ts';
 import { type Body, shown } from '../../harness/wire/node-protocol/message.ts';
 import { type Judged, type StoredTest, judgeTest, workloadOptions } from '../store/stored-test.ts';
-import type { Ask } from '../workloads/workload.ts';
+import type { Ask } from '../../harness/wire/node-protocol/requests.ts';
 import { workloadNamed } from '../workloads/workloads.ts';
 import { type Pair, RecordedOrder, contentOf } from './recorded-order.ts';
 

@@ -9,7 +9,6 @@ import { judgeLogs } from '../judge/logs.ts';
 import { anything, listOf, mapOf, tuple, whole } from '../../harness/wire/node-protocol/form.ts';
 import { type Entries, type LogStep, highestOf } from './log-steps.ts';
 import {
-  type Ask,
   type Client,
   type FinalRequests,
   type MaelstromWorkload,
@@ -17,6 +16,7 @@ import {
   type WorkloadOptions,
   keysInUse,
 } from './workload.ts';
+import type { Ask } from '../../harness/wire/node-protocol/requests.ts';
 
 export const kafka: MaelstromWorkload = {
   name: 'kafka',

@@ -3,9 +3,9 @@ import { within } from '../../base/within.ts';
 import { checkHistory } from '../../checkers/check.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { TestEvent } from '../history.ts';
-import { anything } from '../../harness/wire/node-protocol/form.ts';
 import { toValue } from '../judge/values.ts';
 import type { Judgement, MaelstromWorkload, Requests, WorkloadOptions } from './workload.ts';
+import { requestRegister } from '../../harness/wire/node-protocol/requests.ts';
 
 /** Processes that use a key before another key takes its place. */
 const PROCESSES = 20;
@@ -18,17 +18,7 @@ export const linKv: MaelstromWorkload = {
   connect: (ask, _, { latencyMs }) => ({
     async invoke({ f, value }) {
       const [key, of] = value as readonly [unknown, unknown];
-      const patience = Math.max(10 * latencyMs, 1000);
-      if (f === 'read') {
-        const form = { type: 'read_ok', fields: { value: anything } };
-        return [key, (await ask('read', { key }, form, patience))['value']];
-      }
-      if (f === 'write') await ask('write', { key, value: of }, { type: 'write_ok' }, patience);
-      else {
-        const [from, to] = of as readonly [unknown, unknown];
-        await ask('cas', { key, from, to }, { type: 'cas_ok' }, patience);
-      }
-      return value;
+      return [key, await requestRegister(ask, [f, key, of], Math.max(10 * latencyMs, 1000))];
     },
   }),
   requests,

@@ -5,10 +5,6 @@ import type { Value } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import type { TestEvent } from '../history.ts';
 import { toValue } from '../judge/values.ts';
-import { type Form, anything, listOf } from '../../harness/wire/node-protocol/form.ts';
-import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
-import { shown } from '../../harness/wire/node-protocol/message.ts';
-import { MalformedAnswer } from '../../harness/wire/node-protocol/errors.ts';
 import { fromJson, keyword } from '../store/edn-text.ts';
 import {
   type Judgement,
@@ -17,25 +13,18 @@ import {
   type WorkloadOptions,
   keysInUse,
 } from './workload.ts';
-
-type MicroOperation = readonly [f: string, key: unknown, value: unknown];
+import {
+  type MicroOperation,
+  requestTransaction,
+} from '../../harness/wire/node-protocol/requests.ts';
 
 function transactions(name: string, summary: string, write: 'append' | 'w'): MaelstromWorkload {
-  const answer = { type: 'txn_ok', fields: { txn: listOf(stepForm(write)) } };
   return {
     name,
     summary,
     idempotent: new Set(),
     connect: (ask) => ({
-      async invoke({ value }) {
-        const { txn } = await ask('txn', { txn: value }, answer);
-        const wrong = notTheSame(
-          value as readonly MicroOperation[],
-          (txn ?? []) as readonly MicroOperation[],
-        );
-        if (wrong !== undefined) throw new MalformedAnswer(wrong);
-        return txn;
-      },
+      invoke: ({ value }) => requestTransaction(ask, value as readonly MicroOperation[], write),
     }),
     requests: (options) => txnRequests(options, write),
     judge: (history, options) => judge(history, options, write),
@@ -52,36 +41,6 @@ export const txnRwRegister = transactions(
   'transactions that read and write registers',
   'w',
 );
-
-function stepForm(write: string): Form {
-  return (x) => {
-    if (!Array.isArray(x) || x.length !== 3) return `is ${shown(x)}; expected [f, key, value]`;
-    const [f, , value] = x as unknown[];
-    if (f === write) return undefined;
-    if (f !== 'r') return `is ${shown(x)}; expected "r" or "${write}" first`;
-    return write === 'append' ? listOf(anything)(value) : undefined;
-  };
-}
-
-/** The steps of an answer are those that were asked for, with what was read. */
-function notTheSame(
-  asked: readonly MicroOperation[],
-  said: readonly MicroOperation[],
-): string | undefined {
-  const same =
-    asked.length === said.length &&
-    asked.every(([f, key, value], i) => {
-      const [f2, key2, value2] = said[i] as MicroOperation;
-      return (
-        f === f2 &&
-        jsonKey(key) === jsonKey(key2) &&
-        (f === 'r' || jsonKey(value) === jsonKey(value2))
-      );
-    });
-  return same
-    ? undefined
-    : `other steps than asked for: ${shown(asked)} was answered with ${shown(said)}`;
-}
 
 function txnRequests(options: WorkloadOptions, write: string): Requests {
   const draw = keysInUse(options);

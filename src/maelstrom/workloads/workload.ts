@@ -6,8 +6,9 @@ import type { Random } from '../../base/random.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Invocation, TestEvent } from '../history.ts';
-import type { AnswerForm, Form } from '../../harness/wire/node-protocol/form.ts';
+import type { Form } from '../../harness/wire/node-protocol/form.ts';
 import type { Body } from '../../harness/wire/node-protocol/message.ts';
+import type { Ask } from '../../harness/wire/node-protocol/requests.ts';
 
 export interface WorkloadOptions {
   readonly nodes: readonly string[];
@@ -22,14 +23,6 @@ export interface WorkloadOptions {
   /** By node, whom broadcast is told to talk to. */
   readonly topology: Readonly<Record<string, readonly string[]>>;
 }
-
-/** Asks the node. Throws `RpcError`, `NoAnswer` or `MalformedAnswer`. */
-export type Ask = (
-  type: string,
-  fields: Readonly<Record<string, unknown>>,
-  answer: AnswerForm,
-  timeoutMs?: number,
-) => Promise<Body>;
 
 /** One client's line to its node. */
 export interface Client {

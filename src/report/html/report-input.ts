@@ -2,7 +2,8 @@
 import type { Judgement } from '../../checkers/walk-anomaly.ts';
 import type { History } from '../../history/event.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
-import type { Results, VerdictDocument } from '../../harness/runner/results.ts';
+import type { Results } from '../../harness/runner/results.ts';
+import type { VerdictDocument } from '../../checkers/analyze/verdict-document.ts';
 import type { Sample } from '../charts/run-series.ts';
 import type { RunFile } from './run-links.ts';
 

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../../history/event.ts';
-import type { VerdictDocument } from '../../harness/runner/results.ts';
+import type { VerdictDocument } from '../../checkers/analyze/verdict-document.ts';
 import { figureInput } from '../charts/run.case.ts';
 import type { ReportInput } from './report-input.ts';
 import { runPage } from './run-page.ts';

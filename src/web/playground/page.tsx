@@ -1,7 +1,7 @@
 /** The two things that the page does, by what stands behind the # of its address. */
 import { useEffect, useState } from 'preact/hooks';
 import { CheckView } from './check/check-view.tsx';
-import { unpackScene } from '../scene-link.ts';
+import { unpackScene } from '../../kv/scene/scene-link.ts';
 import { type Given, useGiven } from './given.ts';
 import type { Scene } from '../../kv/scene/scene.ts';
 import { sceneOfFile } from './watch/recorded.ts';

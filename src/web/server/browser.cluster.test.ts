@@ -8,7 +8,7 @@ import { launchBrowser } from '../playground/browser.case.ts';
 import { runFigure } from '../../report/charts/throughput-figure.ts';
 import { pageOfRun } from '../../report/html/run-page.ts';
 import { fuzzRun } from '../../harness/runner/fuzz-run.ts';
-import { pageText } from '../page-text.ts';
+import { pageText } from '../../kv/scene/page-text.ts';
 import { prepareTest } from '../../harness/plan/test-setup.ts';
 import { unpackRuns } from './archive.ts';
 import { listen, type Serving } from './listen.ts';

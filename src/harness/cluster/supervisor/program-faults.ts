@@ -7,7 +7,7 @@ import type { NodeName } from '../../../base/operation.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { NodeInfo, ProgramFaults as TargetFaults, Target } from '../../target.ts';
 import { infoOf } from '../info-of.ts';
-import { Refused } from '../../../kv/target/replica-admin.ts';
+import { Refused } from '../../target/refused.ts';
 import { until } from './until.ts';
 
 export interface ProgramReach {

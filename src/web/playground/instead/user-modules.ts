@@ -1,4 +1,4 @@
-/** `harness/plan/user-modules.ts` in a browser: a page runs no code but its own. */
+/** `checkers/analyze/user-modules.ts` in a browser: a page runs no code but its own. */
 import { UserError } from '../../../base/user-error.ts';
 
 export function isPath(word: string): boolean {

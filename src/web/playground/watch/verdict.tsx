@@ -1,7 +1,7 @@
 /** What is to be said of the answers so far. */
 import { useEffect, useState } from 'preact/hooks';
 import { capital } from '../../../base/figures.ts';
-import { packScene } from '../../scene-link.ts';
+import { packScene } from '../../../kv/scene/scene-link.ts';
 import { formatScene } from '../../../kv/scene/scene.ts';
 import type { Play } from './use-play.ts';
 

@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { UserError } from '../../../base/user-error.ts';
 import { formatScene, parseScene, type Scene } from '../../../kv/scene/scene.ts';
-import { packScene } from '../../scene-link.ts';
+import { packScene } from '../../../kv/scene/scene-link.ts';
 import { Controls } from './controls.tsx';
 import { ChosenPanel } from './chosen-panel.tsx';
 import { type Chosen, SceneDrawing } from './scene-drawing.tsx';

@@ -1,7 +1,7 @@
 /** How the values of a plan's workload look at the replicas. */
-import type { Wire } from '../../kv/codec/translate.ts';
-import type { Workload } from '../clients/workload.ts';
-import type { Plan } from './plan.ts';
+import type { Wire } from './translate.ts';
+import type { Workload } from '../../harness/clients/workload.ts';
+import type { Plan } from '../../harness/plan/plan.ts';
 
 export function wireOf(
   { workload: { valueBytes } }: Plan,

@@ -1,10 +1,10 @@
 /** hermes in a browser: the page that the build makes of `src/web/playground`. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { UserError } from '../base/user-error.ts';
+import { UserError } from '../../base/user-error.ts';
 import { pathToFileURL } from 'node:url';
-import { formatScene, type Scene } from '../kv/scene/scene.ts';
-import { packageRoot } from '../harness/runner/build-info.ts';
+import { formatScene, type Scene } from './scene.ts';
+import { packageRoot } from '../../harness/runner/build-info.ts';
 import { packScene } from './scene-link.ts';
 
 /** The text of the HTML file, which holds all that it needs. Throws a `UserError` where it was not built. */

@@ -1,7 +1,7 @@
 /** Which of our protocols a person means. */
 import { UserError } from '../../base/user-error.ts';
-import type { Protocol } from '../../kv/protocols/protocol.ts';
-import { loadProtocol, PROTOCOL_NAMES, protocolWithBug } from '../../kv/protocols/protocols.ts';
+import type { Protocol } from './protocol.ts';
+import { loadProtocol, PROTOCOL_NAMES, protocolWithBug } from './protocols.ts';
 
 /** The one that was named, or that has the planted bugs that were named, or the default one. Throws a `UserError`. */
 export function protocolOf(name: string | undefined, bugs: readonly string[] = []): Protocol {

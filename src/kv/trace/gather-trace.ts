@@ -9,11 +9,11 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { once } from 'node:events';
 import type { TraceEvent } from '../../base/trace-event.ts';
-import { NODE_TRACE } from '../../kv/target/replica.ts';
+import { NODE_TRACE } from '../target/replica.ts';
 import type { History } from '../../history/event.ts';
-import { clientEvents } from '../../kv/trace/client-events.ts';
-import { Pairing } from '../../kv/trace/pairing.ts';
-import { parseTraceLine } from '../../kv/trace/parse-trace.ts';
+import { clientEvents } from './client-events.ts';
+import { Pairing } from './pairing.ts';
+import { parseTraceLine } from './parse-trace.ts';
 
 export interface GatherOptions {
   /** Monotonic time of this machine at which the run began, µs. */

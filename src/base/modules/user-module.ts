@@ -1,0 +1,69 @@
+/** Loads the default export of a user's file, which may be TypeScript, and checks its shape. */
+import { readFile } from 'node:fs/promises';
+import { resolve } from 'node:path';
+import { UserError } from '../user-error.ts';
+import { importFile } from './import-file.ts';
+
+export interface Loaded<T> {
+  readonly value: T;
+  /** The file that defines the value. It is undefined for a built-in. */
+  readonly module: { readonly path: string; readonly sha256: string } | undefined;
+}
+
+/** Whether a flag's argument names a file rather than a built-in. */
+export function isPath(name: string): boolean {
+  return /\.[cm]?[jt]s$/.test(name);
+}
+
+/** `required` maps each required property to its `typeof`, or to `value` if any defined value will do. */
+export async function loadFile<T>(
+  path: string,
+  kind: string,
+  required: Readonly<Record<string, string>>,
+): Promise<Loaded<T>> {
+  const absolute = resolve(path);
+  const source = await readFile(absolute).catch((error: NodeJS.ErrnoException) => {
+    throw new UserError(
+      `the ${kind} ${path} cannot be read (${error.code}).`,
+      `Give the path of a .ts or .js file whose default export is the ${kind}.`,
+    );
+  });
+  const value = await importDefault(absolute, path, kind);
+  for (const [name, type] of Object.entries(required)) {
+    const property = (value as Record<string, unknown>)[name];
+    if (type === 'value' ? property === undefined : typeof property !== type || property === null) {
+      throw new UserError(
+        `${path}: the ${kind} has no ${type === 'function' ? `function ${name}()` : `"${name}"`}.`,
+        `A ${kind} has at least: ${Object.keys(required).join(', ')}.`,
+      );
+    }
+  }
+  // node:crypto is slow to load, and most commands load no user file.
+  const { createHash } = await import('node:crypto');
+  return {
+    value: value as T,
+    module: { path: absolute, sha256: createHash('sha256').update(source).digest('hex') },
+  };
+}
+
+async function importDefault(absolute: string, path: string, kind: string): Promise<object> {
+  let module: { default?: unknown };
+  try {
+    module = await importFile(absolute);
+  } catch (error) {
+    throw new UserError(`${path}: ${summarizeError(error)}`, 'Fix the file and try again.');
+  }
+  const { default: value } = module;
+  if (typeof value === 'object' && value !== null) return value;
+  throw new UserError(
+    `${path} has no default export that is a ${kind}.`,
+    `End the file with: export default { … } satisfies ${kind[0]?.toUpperCase()}${kind.slice(1)};`,
+  );
+}
+
+/** Returns the first line of the message. For a syntax error, Node puts the line number first in the stack. */
+function summarizeError(error: unknown): string {
+  if (!(error instanceof Error)) return String(error);
+  const line = /^(?:file:\/\/)?\S+?:(\d+)\n/.exec(error.stack ?? '')?.[1];
+  return `${line === undefined ? '' : `line ${line}: `}${error.message.split('\n')[0]}`;
+}

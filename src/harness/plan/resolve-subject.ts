@@ -1,0 +1,49 @@
+/** Resolves `--target` and the related flags to the system under test. */
+import { UserError } from '../../base/user-error.ts';
+import { UNKNOWN_SYSTEM } from '../runner/client-program.ts';
+import type { Subject } from '../subject.ts';
+import type { Target } from '../target.ts';
+import { loadBuiltInStore } from '../target/built-in-store.ts';
+import { buildFor, usedIn } from './build-for.ts';
+import { type PlanRequest, withoutSecrets } from './plan-request.ts';
+import { loadTarget } from './user-modules.ts';
+import type { Loaded } from '../../base/modules/user-module.ts';
+
+/** Both names select the built-in store. `replica` occurs in older plans. */
+const BUILT_IN_STORE: readonly string[] = ['hermes', 'replica'];
+
+export async function resolveSubject(request: PlanRequest): Promise<Subject> {
+  const { system, protocol, client, address } = request;
+  if (system !== undefined && !BUILT_IN_STORE.includes(system))
+    return wrapTarget(await loadTarget(system), request);
+  rejectServerFlags(request);
+  // With only --client and --address, the nodes may be any system.
+  if (client !== undefined && address !== undefined && (system ?? protocol) === undefined)
+    return wrapTarget({ value: UNKNOWN_SYSTEM, module: undefined }, request);
+  return (await loadBuiltInStore()).createSubject(request);
+}
+
+function wrapTarget({ value: target, module }: Loaded<Target>, request: PlanRequest): Subject {
+  return {
+    target,
+    module,
+    modes: target.modes ?? [],
+    findBuild: (runtime) => buildFor(runtime, target, request),
+    createTarget: (plan) =>
+      usedIn(plan.runtime, target, {
+        ...plan,
+        args: request.args ?? plan.args,
+        mode: plan.mode?.name,
+      }),
+  };
+}
+
+function rejectServerFlags(request: PlanRequest): void {
+  const { bin, image, args } = withoutSecrets(request);
+  for (const [flag, value] of Object.entries({ bin, image, arg: args?.[0] }))
+    if (value !== undefined)
+      throw new UserError(
+        `--${flag} ${value} requires --target.`,
+        'Name the system, for example --target etcd.',
+      );
+}

@@ -1,0 +1,27 @@
+/** The latencies and clock errors of a simulated run before any fault. They are stored in its plan. */
+
+/** A uniform distribution from `from` to `from + over`. */
+export type Span = readonly [from: number, over: number];
+
+/** A probability as a ratio of integers, so that a seed gives the same run on every machine. */
+export type Ratio = readonly [numerator: number, denominator: number];
+
+/** The error of a node's clock at the start of a run. */
+export interface ClockLaw {
+  /** The clock's initial reading, in microseconds. */
+  readonly offsetUs: number;
+  /** The drift in parts per million. A negative value makes the clock slow. */
+  readonly ppm: number;
+}
+
+export interface SimConditions {
+  /** The one-way delay in microseconds. The fraction `slow` of all messages takes up to `slowFactor` times longer. */
+  readonly link: { readonly us: Span; readonly slow: Ratio; readonly slowFactor: number };
+  /** The one-way delay between a client and its node, in microseconds. */
+  readonly clientUs: Span;
+  readonly fsyncUs: Span;
+  /** The time from the start of a process until its state machine boots, in milliseconds. */
+  readonly startMs: Span;
+  /** The clocks of the initial members. Nodes that join later have exact clocks. */
+  readonly clocks: readonly ClockLaw[];
+}

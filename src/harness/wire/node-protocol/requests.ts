@@ -1,0 +1,75 @@
+/** The requests of Maelstrom's `lin-kv` and transaction workloads, which `--client` programs also serve. */
+import { MalformedAnswer } from './errors.ts';
+import { type AnswerForm, anything, type Form, listOf } from './form.ts';
+import { jsonKey } from './json.ts';
+import { type Body, shown } from './message.ts';
+
+/** Sends a request and returns the validated response. Rejects on an error, a timeout or a malformed response. */
+export type Ask = (
+  type: string,
+  fields: Readonly<Record<string, unknown>>,
+  response: AnswerForm,
+  timeoutMs?: number,
+) => Promise<Body>;
+
+export type MicroOperation = readonly [f: string, key: unknown, value: unknown];
+
+/** Returns the value that was read, or `value` for a write or a compare-and-set. */
+export async function requestRegister(
+  ask: Ask,
+  [f, key, value]: MicroOperation,
+  timeoutMs?: number,
+): Promise<unknown> {
+  if (f === 'read') {
+    const form = { type: 'read_ok', fields: { value: anything } };
+    return (await ask('read', { key }, form, timeoutMs))['value'];
+  }
+  if (f === 'write') await ask('write', { key, value }, { type: 'write_ok' }, timeoutMs);
+  else {
+    const [from, to] = value as readonly [unknown, unknown];
+    await ask('cas', { key, from, to }, { type: 'cas_ok' }, timeoutMs);
+  }
+  return value;
+}
+
+/** Returns the micro-operations with the values that were read. */
+export async function requestTransaction(
+  ask: Ask,
+  request: readonly MicroOperation[],
+  write: 'append' | 'w',
+): Promise<unknown> {
+  const form = { type: 'txn_ok', fields: { txn: listOf(microOperationForm(write)) } };
+  const { txn } = await ask('txn', { txn: request }, form);
+  const response = (txn ?? []) as readonly MicroOperation[];
+  if (matchesRequest(request, response)) return txn;
+  throw new MalformedAnswer(
+    `the response has different micro-operations: ${shown(request)} was requested, but ${shown(response)} was returned`,
+  );
+}
+
+function microOperationForm(write: string): Form {
+  return (x) => {
+    if (!Array.isArray(x) || x.length !== 3) return `is ${shown(x)}; expected [f, key, value]`;
+    const [f, , value] = x as unknown[];
+    if (f === write) return undefined;
+    if (f !== 'r') return `is ${shown(x)}; expected "r" or "${write}" first`;
+    return write === 'append' ? listOf(anything)(value) : undefined;
+  };
+}
+
+function matchesRequest(
+  request: readonly MicroOperation[],
+  response: readonly MicroOperation[],
+): boolean {
+  return (
+    request.length === response.length &&
+    request.every(([f, key, value], i) => {
+      const [f2, key2, value2] = response[i] as MicroOperation;
+      return (
+        f === f2 &&
+        jsonKey(key) === jsonKey(key2) &&
+        (f === 'r' || jsonKey(value) === jsonKey(value2))
+      );
+    })
+  );
+}

@@ -1,0 +1,83 @@
+/** The built-in store as a system under test. This is the only module of `kv` that the harness loads. */
+import { keepsPromises } from '../harness/nemesis/promises.ts';
+import type { Plan } from '../harness/plan/plan.ts';
+import type { RunContext, Subject } from '../harness/subject.ts';
+import type { Target } from '../harness/target.ts';
+import type { BuiltInStore } from '../harness/target/built-in-store.ts';
+import { wireOf } from './codec/wire-of.ts';
+import { bugNamed } from './protocols/bug-named.ts';
+import type { Protocol } from './protocols/protocol.ts';
+import { protocolOf } from './protocols/protocol-of.ts';
+import { drawConditions } from './sim/conditions.ts';
+import { simCapabilities } from './sim/sim-system.ts';
+import { openSimulated } from './simulate/simulated-place.ts';
+import {
+  type ReplicaIdentity,
+  replicaTarget,
+  type ReplicaTargetOptions,
+} from './target/replica.ts';
+import { gatherTrace } from './trace/gather-trace.ts';
+
+export default {
+  createSubject(request): Subject {
+    const protocol = protocolOf(request.protocol, request.bugs);
+    return {
+      target: replicaTarget({ protocol: protocol.name }),
+      protocol: protocol.name,
+      modes: protocol.modes ?? [],
+      options: Object.keys(protocol.options),
+      volatile: true,
+      trustedClient: true,
+      strictWorkloads: true,
+      simulator: { capabilities: simCapabilities(protocol), drawConditions, open: openSimulated },
+      createTarget,
+      findBug: (name) => bugNamed(protocol, name),
+      warnings: (plan) => [...warnOfSchedule(plan), ...warnOfHiddenBugs(plan, protocol)],
+      gatherTrace: ({ nodes, trace }, { name, ...run }) =>
+        gatherTrace(nodes, trace, { ...run, keyPrefix: keyPrefix(name) }),
+    };
+  },
+  restoreTarget: (options, secret) =>
+    replicaTarget(
+      options as unknown as ReplicaTargetOptions,
+      secret as unknown as ReplicaIdentity | undefined,
+    ),
+} satisfies BuiltInStore;
+
+/** Each run has its own prefix, so that it never reads the values of an earlier run. */
+function keyPrefix(run: string): string {
+  return `k${run}:`;
+}
+
+function createTarget(plan: Plan, { name, workload, traceDir }: RunContext): Target {
+  const { protocol, mode, bugs, options, timing } = plan;
+  return replicaTarget({
+    protocol,
+    ...(mode !== undefined && { mode: mode.name }),
+    bugs,
+    options,
+    timeScale: timing.scale,
+    wire: { keyPrefix: keyPrefix(name), ...wireOf(plan, workload) },
+    ...(traceDir !== undefined && { traceDir }),
+  });
+}
+
+function warnOfSchedule({ faults, nodes }: Plan): string[] {
+  const violation = keepsPromises(faults, nodes);
+  return violation === undefined
+    ? []
+    : [`the schedule violates the protocol's assumptions: ${violation}`];
+}
+
+/** Names the injected bugs that real replicas cannot expose, with a command that does where one exists. */
+function warnOfHiddenBugs({ bugs, runtime }: Plan, protocol: Protocol): string[] {
+  if (runtime === 'sim') return [];
+  return protocol.bugs.flatMap(({ name, zoo, run, explore }) => {
+    if (!bugs.includes(name) || run?.cannot === undefined) return [];
+    const hint =
+      typeof explore === 'string'
+        ? `. To see it, run hermes explore --config ${explore} --bug ${zoo}`
+        : '';
+    return [`${name} cannot be observed on real replicas: ${run.cannot}${hint}`];
+  });
+}
