@@ -172,7 +172,9 @@ export default class CheckCommand extends HermesCommand {
       const line = verdictLine(checked.verdict);
       const named = wanted.length > 1 ? `${line}   ${shownPath(located.history)}` : line;
       const brief = this.told === 'little' && checked.verdict.valid === true;
-      this.log(flags['verdict-only'] || brief ? named : reportText(report, color));
+      this.log(
+        flags['verdict-only'] || brief ? named : reportText(report, color, this.told === 'much'),
+      );
       if (wanted.length > 1 && !flags['verdict-only'] && !brief) this.log('');
     }
     if (wanted.length > 1 && !flags['verdict-only']) this.log(tally(reports));

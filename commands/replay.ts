@@ -52,7 +52,7 @@ export default class ReplayCommand extends HermesCommand {
       await import('../src/kv/replay/replay-run.ts');
     const { readScenario } = await import('../src/kv/replay/scenario.ts');
     const scenario = args.run === undefined ? undefined : await readScenario(args.run);
-    const { runText } = await import('../src/report/run-text.ts');
+    const { formatRun } = await import('../src/report/run-text.ts');
     const { pageOfRun } = await import('../src/report/html/run-page.ts');
     const { runFigure } = await import('../src/report/charts/throughput-figure.ts');
     const { listenToSignals } = await import('../src/cli/fuzz/signals.ts');
@@ -79,7 +79,7 @@ export default class ReplayCommand extends HermesCommand {
             )
           : await replayScenario(args.run as string, scenario, flags, options, view ?? {});
       view?.close();
-      this.log(runText(replayed.result, true));
+      this.log(formatRun(replayed.result, { verbose: this.told === 'much' }));
       this.log(replayText(replayed));
       const { result, ...replay } = replayed;
       if (replay.same === false && !replay.otherVersion)

@@ -52,8 +52,21 @@ class ExamplesFirst extends CommandHelp {
   }
 }
 
-/** Commands to begin with, shown by `hermes` alone. */
-export const START = ['hermes fuzz', 'hermes cluster up', 'hermes help linearizable'] as const;
+/** The examples at the top of `hermes --help`. */
+export const START = [
+  'hermes fuzz',
+  'hermes fuzz --target etcd',
+  'hermes cluster up',
+  'hermes help linearizable',
+] as const;
+
+/** The sections of `hermes --help`. Any other command or topic is listed last. */
+const COMMAND_GROUPS: Readonly<Record<string, readonly string[]>> = {
+  'MAIN COMMANDS': ['cluster', 'fuzz', 'check'],
+  'SET UP A TEST': ['doctor', 'targets', 'new'],
+  'INSPECT RESULTS': ['runs', 'report', 'serve', 'replay', 'shrink', 'diagram', 'merge', 'convert'],
+  'BUILT-IN STORE': ['replica', 'repl', 'explore', 'bugs', 'page'],
+};
 
 export default class HermesHelp extends Help {
   protected override CommandHelpClass = ExamplesFirst;
@@ -63,9 +76,23 @@ export default class HermesHelp extends Help {
     super.log(fold(pasteable(lines.join('\n')), process.stdout.columns));
   }
 
-  override formatRoot(): string {
-    const [summary = '', ...rest] = super.formatRoot().split('\n\n');
-    const start = this.section('EXAMPLES', START.map((line) => `$ ${line}`).join('\n'));
-    return [summary, start, ...rest.filter((part) => !part.includes('VERSION'))].join('\n\n');
+  protected override async showRootHelp(): Promise<void> {
+    const summaries = new Map<string, string | undefined>();
+    for (const topic of this.config.topics) summaries.set(topic.name, topic.description);
+    for (const { id, summary, hidden, aliases } of this.config.commands)
+      if (hidden || aliases.includes(id)) summaries.delete(id);
+      else summaries.set(id, summary);
+    const grouped = Object.values(COMMAND_GROUPS).flat();
+    const others = [...summaries.keys()].filter((id) => !id.includes(':') && !grouped.includes(id));
+    const width = Math.max(...[...grouped, ...others].map((id) => id.length));
+    const groups = Object.entries({ ...COMMAND_GROUPS, 'OTHER COMMANDS': others.toSorted() });
+    const sections = groups.map(([heading, ids]) => {
+      const rows = ids.map((id) => [id.padEnd(width), summaries.get(id)]);
+      return this.section(heading, this.renderList(rows, { indentation: 2, spacer: '\n' }));
+    });
+    const examples = this.section('EXAMPLES', START.map((line) => `$ ${line}`).join('\n'));
+    const usage = this.section('USAGE', `$ ${this.config.bin} COMMAND [--help]`);
+    const { description = '' } = this.config.pjson;
+    this.log(`${[description, examples, usage, ...sections].join('\n\n')}\n`);
   }
 }

@@ -62,12 +62,13 @@ export function tally(reports: readonly (FileReport | Unread)[]): string {
 export function reportText(
   { located, checked, document, tryLine, page, drawings }: FileReport,
   color: boolean,
+  verbose = false,
 ): string {
   const { verdict, shown } = checked;
   const more: Line[] = document.notes.map((note): Line => ['note', note]);
   if (tryLine !== undefined) more.push(['try', tryLine]);
   more.push(['file', located.pipe ?? shownPath(located.history)]);
-  if (page !== undefined) more.push(['page', shownPath(page)]);
-  if (drawings !== undefined) more.push(['drawings', `${shownPath(drawings)}/`]);
-  return verdictText({ verdict, history: shown, more, color });
+  if (page !== undefined) more.push(['report', shownPath(page)]);
+  if (drawings !== undefined) more.push(['charts', `${shownPath(drawings)}/`]);
+  return verdictText({ verdict, history: shown, more, color, verbose });
 }

@@ -3,8 +3,14 @@ import type { Results } from '../harness/runner/results.ts';
 import { runLines } from './run-text.ts';
 
 const RESULTS = {
+  system: 'etcd',
+  build: { version: '3.5.0', path: '/bin/etcd', sha256: '0123456789abcdef' },
+  nodes: ['n1', 'n2', 'n3'],
+  workload: 'rmw',
+  clients: 5,
+  valid: true,
   finalReads: 50,
-  outcomes: { ok: 1733, mismatch: 257, fail: 1, info: 9 },
+  outcomes: { ok: 1733, mismatch: 0, fail: 1, info: 9 },
   operations: { read: { ok: 1733, mismatch: 0, fail: 1, info: 9, p50Ms: 0.21, p99Ms: 1.9 } },
   errors: [],
   durationMs: 15_700,
@@ -62,86 +68,108 @@ const RESULTS = {
   again: 'hermes fuzz --seed 7',
 } as unknown as Results;
 
-function lines(more: Partial<Results> = {}): string[] {
-  return runLines({ ...RESULTS, ...more }).map(([label, text]) => `${label}: ${text}`);
+function lines(more: Partial<Results> = {}, verbose = false): string[] {
+  return runLines({ ...RESULTS, ...more }, { verbose }).map(([label, text]) => `${label}: ${text}`);
 }
 
-test('a line per kind of fault: how often it bit, what clients waited, how soon all served again', () => {
-  expect(lines()).toEqual([
-    'clients: 2,000 operations in 15.7 s: ok 1,733, mismatch 257, fail 1, info 9; then 50 reads, every key on every node',
-    'outcomes: operation     ok  fail  info   median     p99',
-    ': read       1,733     1     9  0.21 ms  1.9 ms',
-    'faults: partition  13/14 bit gap 1.21 s  back 120 ms, worst 315 ms, 2 never',
-    ': kill       1/1 bit  gap 610 ms  back 1.02 s',
-    ': messages   2/2 bit  gap 0 ms    back at once',
-    ': member     1/1 bit  gap 0 ms    back: 1 never',
-    'skipped: loss: TCP has no packets here',
-    ': link: no netem',
-    'served: longest outage for clients 2.26 s (n4)',
-    'views: 7 view changes, epoch 1 to 8',
-    'files: /tmp/x/ (report.html, throughput.svg)',
-    'again: hermes fuzz --seed 7',
-  ]);
+test('summarizes the test, the operations and the faults', () => {
+  expect(lines()).toMatchInlineSnapshot(`
+    [
+      "tested: etcd 3.5.0, 3 nodes, rmw workload, 5 clients, 15.7 s",
+      "operations:                 read",
+      ": succeeded      1,733",
+      ": failed             1",
+      ": indeterminate      9",
+      "faults: 17 of 18 took effect: partition (13 of 14), kill, messages, member",
+      "skipped: loss: TCP has no packets here",
+      ": link: no netem",
+      "outage: clients of n4 were not served for up to 2.26 s",
+      "report: /tmp/x/report.html",
+      "repeat: hermes fuzz --seed 7",
+    ]
+  `);
 });
 
-test('nothing is said of what there was none of', () => {
-  const quiet = lines({
+test('--verbose adds latencies and the outage and recovery time of each kind of fault', () => {
+  expect(lines({}, true)).toMatchInlineSnapshot(`
+    [
+      "tested: etcd 3.5.0, 3 nodes, rmw workload, 5 clients, 15.7 s",
+      "operations:          ok  fail  info   median     p99",
+      ": read  1,733     1     9  0.21 ms  1.9 ms",
+      "faults:            effective  outage  median recovery",
+      ": partition      13/14  1.21 s  120 ms, max 315 ms, 2 never",
+      ": kill             1/1  610 ms  1.02 s",
+      ": messages         2/2    0 ms  0 ms",
+      ": member           1/1    0 ms  1 never",
+      "skipped: loss: TCP has no packets here",
+      ": link: no netem",
+      "outage: clients of n4 were not served for up to 2.26 s",
+      "executable: /bin/etcd (sha256 0123456789ab…)",
+      "final reads: 50, every key on every node",
+      "views: 7 view changes, epoch 1 to 8",
+      "report: /tmp/x/report.html",
+      "repeat: hermes fuzz --seed 7",
+    ]
+  `);
+});
+
+test('omits empty sections', () => {
+  const quiet = {
     faultKinds: [],
     skipped: [],
     service: { longestGapMs: 0, longestGapNode: null },
     epochs: { first: 1, last: 1 },
     files: { dir: '/tmp/x' },
-  });
-  expect(quiet.map((line) => line.split(':')[0])).toEqual([
-    'clients',
-    'outcomes',
-    '',
-    'files',
-    'again',
-  ]);
-  expect(lines({ epochs: null }).join()).not.toContain('view');
+  };
+  const labels = lines(quiet).map((line) => line.split(':')[0]);
+  expect(labels.filter(Boolean)).toEqual(['tested', 'operations', 'faults', 'files', 'repeat']);
+  expect(lines(quiet, true).join()).not.toContain('view');
+  expect(lines({ epochs: null }, true).join()).not.toContain('view');
 });
 
-test('the caveat, the logs and the most frequent errors are shown', () => {
+test('shows the caveat, the logs and the most frequent errors', () => {
   const errors = ['timeout', 'HTTP 503', 'reset', 'other'].map((error, i) => ({
     error,
     count: 9 - i,
   }));
-  expect(lines({ errors, caveat: 'Failovers lose writes.', logs: { n1: ['a', 'b'] } })).toEqual(
+  const logs = { n1: ['a', 'b'] };
+  expect(lines({ valid: 'unknown', errors, caveat: 'Failovers lose writes.', logs })).toEqual(
     expect.arrayContaining([
       'caveat: Failovers lose writes.',
       'log of n1: a',
       ': b',
       'errors: 9 × timeout',
-      ': 7 × reset',
-      ': and 1 other error (see results.json)',
+      ': 7 × reset (and 1 other error)',
     ]),
   );
+  expect(lines({ errors })).toContain('errors: 9 × timeout (and 3 other errors)');
 });
 
-test('what was cut short, slow or left over is said', () => {
-  const said = lines({
+test('reports an interruption, leftovers, notes and a slow recorder', () => {
+  const results = {
     interrupted: true,
     left: ['a namespace'],
-    notes: ['kill got one more turn', 'the holder is gone'],
+    notes: ['kill was retried', 'the supervisor exited'],
     recorder: { loopDelay: { p50Ms: 1, p99Ms: 40, maxMs: 90 } },
-  }).join('\n');
-  expect(said).toContain('cut short: what was recorded until then was judged');
-  expect(said).toContain('left over: a namespace');
-  expect(said).toContain('noted: kill got one more turn; the holder is gone');
-  expect(said).toContain('p99 40 ms, at most 90 ms');
+  };
+  const text = lines(results).join('\n');
+  expect(text).toContain('interrupted: only the history up to then was checked');
+  expect(text).toContain('not removed: a namespace');
+  expect(text).toContain('notes: kill was retried; the supervisor exited');
+  expect(lines(results, true).join('\n')).toContain('p99 40 ms, max 90 ms');
 });
 
-test('a violation that was seen while the run went on is told, and what the end had to judge', () => {
+test('reports a violation that the online check detected, and the checks that it deferred', () => {
   const seen = { atMs: 1234, f: 'read', key: 7, event: 88, stopped: true };
-  const said = lines({ seen, judgedLate: ['1 key: a value is written twice', 'set, stats'] });
-  expect(said).toContain(
-    'seen: while it went on, after 1.23 s, by the read of key 7 (event 88); no further operation was begun',
+  expect(lines({ seen })).toContain(
+    'detected: 1.23 s into the run, at the read of key 7 (event 88); no further operation was started',
   );
-  expect(said).toContain('at the end: 1 key: a value is written twice; set, stats');
+  expect(lines({ judgedLate: ['1 key: a value is written twice', 'set, stats'] }, true)).toContain(
+    'deferred: 1 key: a value is written twice; set, stats',
+  );
 });
 
-test('what failed can be made smaller', () => {
-  expect(lines({ valid: false })).toContain('smaller: hermes shrink /tmp/x/');
+test('suggests shrinking only for an invalid run', () => {
+  expect(lines({ valid: false })).toContain('shrink: hermes shrink /tmp/x/');
   expect(lines({ valid: true }).join('\n')).not.toContain('shrink');
 });

@@ -1,177 +1,206 @@
-/**
- * The lines below the verdict on a run: faults and what they did, how clients were served, where the files are, and
- * commands to paste.
- */
-import { basename, relative } from 'node:path';
+/** The summary of a run: what was tested, the operations, the faults, the report's path and commands to paste. */
+import { relative } from 'node:path';
 import { count, duration, plural } from '../base/figures.ts';
-import type { Results } from '../harness/runner/results.ts';
 import type { FuzzResult } from '../harness/runner/fuzz-run.ts';
+import type { Results } from '../harness/runner/results.ts';
 import type { KindService } from '../harness/runner/service.ts';
-import { outcomeTexts } from '../harness/runner/tally.ts';
 import { judgedLateText, seenText } from './seen-text.ts';
 import { aligned, type Line, wantsColor, withText } from './text.ts';
 import { verdictLine, verdictText } from './verdict-text.ts';
 
-/** A run in text: in full, or in one line as part of a batch. `seeItFail`: a command that shows a failure. */
-export function runText(
+export interface SummaryOptions {
+  /** Adds latencies, the effect of each kind of fault, and the checker's internals. */
+  readonly verbose?: boolean;
+  /** A command that a new user could try next. */
+  readonly suggestion?: string | undefined;
+}
+
+/** Formats a run as one line of a batch. */
+export function formatRunLine({ verdict, results }: FuzzResult): string {
+  return `seed ${results.seed}   ${verdictLine(verdict)}`;
+}
+
+export function formatRun(
   { verdict, history, results }: FuzzResult,
-  full: boolean,
-  seeItFail?: string,
+  options: SummaryOptions = {},
 ): string {
-  if (!full) return `seed ${results.seed}   ${verdictLine(verdict)}`;
   return verdictText({
     verdict,
     history,
-    more: runLines(results, seeItFail),
+    more: runLines(results, options),
     color: wantsColor(process.stdout, process.env),
+    verbose: options.verbose === true,
   });
 }
 
-/** The program that was tested, with what distinguishes it from other builds. */
-function buildText({ system, build }: Results): string | undefined {
-  if (build === undefined) return undefined;
-  return `${[system, build.version].filter(Boolean).join(' ')}, ${build.path} (sha256 ${build.sha256.slice(0, 12)}…)`;
-}
-
-/** Lines that stand below the verdict. */
-export function runLines(results: Results, seeItFail?: string): Line[] {
+/** Returns the lines that follow the verdict. */
+export function runLines(results: Results, { verbose, suggestion }: SummaryOptions = {}): Line[] {
+  const directory = runDirectory(results);
+  const hasReport = results.files['report'] !== undefined;
   return withText([
     ['caveat', results.caveat],
     ...logRows(results),
-    ['tested', buildText(results)],
-    ['clients', clientsText(results)],
-    ...operationRows(results),
-    ...errorRows(results),
-    ['cut short', results.interrupted ? 'what was recorded until then was judged' : undefined],
-    ['seen', seenText(results)],
-    ['at the end', judgedLateText(results)],
-    ...faultRows(results),
-    ...results.skipped.map(
-      ({ kind, reason }, i) => [i === 0 ? 'skipped' : '', `${kind}: ${reason}`] as const,
+    ['tested', describeTest(results)],
+    ...labelRows('operations', verbose ? latencyTable(results) : outcomeTable(results)),
+    ...labelRows('errors', listErrors(results, verbose || results.valid !== true ? 3 : 1)),
+    ['interrupted', results.interrupted ? 'only the history up to then was checked' : undefined],
+    ['detected', seenText(results)],
+    ...labelRows('faults', verbose ? faultTable(results) : summarizeFaults(results)),
+    ...labelRows(
+      'skipped',
+      results.skipped.map(({ kind, reason }) => `${kind}: ${reason}`),
     ),
-    ['served', servedText(results)],
-    ['views', viewsText(results)],
-    ['leaders', leadersText(results)],
-    ['recorder', recorderText(results)],
-    ['noted', results.notes.join('; ') || undefined],
-    ['left over', results.left.join('; ') || undefined],
-    ['files', filesText(results)],
-    ['again', results.again],
-    ['smaller', results.valid === false ? `hermes shrink ${placeOf(results)}` : undefined],
-    ['see it fail', seeItFail],
+    ['outage', servedText(results)],
+    ...(verbose ? detailLines(results) : []),
+    ['notes', results.notes.join('; ') || undefined],
+    ['not removed', results.left.join('; ') || undefined],
+    hasReport ? ['report', `${directory}report.html`] : ['files', directory],
+    ['repeat', results.again],
+    ['shrink', results.valid === false ? `hermes shrink ${directory}` : undefined],
+    ['try next', suggestion],
   ]);
 }
 
-/** The folder of the run; relative, if it lies below the working directory. */
-function placeOf({ files }: Results): string {
+function labelRows(label: string, rows: readonly string[]): Line[] {
+  return rows.map((row, i) => [i === 0 ? label : '', row]);
+}
+
+/** Returns the run's directory, as a relative path if it is below the working directory. */
+function runDirectory({ files }: Results): string {
   const dir = files['dir'] ?? '';
-  const below = relative('.', dir);
-  return `${below.startsWith('..') ? dir : below || '.'}/`;
+  const path = relative('.', dir);
+  return `${path.startsWith('..') ? dir : path || '.'}/`;
 }
 
-function filesText(results: Results): string {
-  const place = placeOf(results);
-  const seen = ['report', 'throughput']
-    .flatMap((name) => results.files[name] ?? [])
-    .map((path) => basename(path));
-  return seen.length === 0 ? place : `${place} (${seen.join(', ')})`;
+function describeTest({ system, build, nodes, workload, clients, durationMs }: Results): string {
+  const name = [system, build?.version].filter(Boolean).join(' ');
+  return `${name}, ${plural(nodes.length, 'node')}, ${workload} workload, ${plural(clients, 'client')}, ${duration(durationMs)}`;
 }
 
-/** The clients' operations by outcome, and the number of reads at the end. */
-function clientsText({ outcomes, durationMs, finalReads, finalWrite }: Results): string {
-  const own = Object.values(outcomes).reduce((sum, n) => sum + n, 0);
-  const each = outcomeTexts(outcomes).join(', ');
-  const last =
-    finalReads > 0 ? `; then ${plural(finalReads, 'read')}, every key on every node` : '';
-  const write = finalWrite?.node ? `; a final write on ${finalWrite.node}` : '';
-  return `${plural(own, 'operation')} in ${duration(durationMs)}: ${each}${last}${write}`;
+const OUTCOME_LABELS = {
+  ok: 'succeeded',
+  mismatch: 'mismatched',
+  fail: 'failed',
+  info: 'indeterminate',
+} as const;
+
+/** Omits `mismatch` unless it occurred, because only conditional operations can end that way. */
+function shownOutcomes({ outcomes }: Results): (keyof typeof OUTCOME_LABELS)[] {
+  return ['ok', ...(outcomes.mismatch > 0 ? (['mismatch'] as const) : []), 'fail', 'info'];
 }
 
-/** A table with the outcomes and latencies of each operation. */
-function operationRows({ operations }: Results): Line[] {
-  const entries = Object.entries(operations);
+/** A table with a column for each operation, so that its height does not depend on the workload. */
+function outcomeTable(results: Results): string[] {
+  const entries = Object.entries(results.operations);
   if (entries.length === 0) return [];
-  const hasMismatch = entries.some(([, { mismatch }]) => mismatch > 0);
-  const outcomes = ['ok', ...(hasMismatch ? (['mismatch'] as const) : []), 'fail', 'info'] as const;
-  const latency = (ms: number | null): string => (ms === null ? '-' : duration(ms));
-  const rows = entries.map(([f, figures]) => [
-    f,
-    ...outcomes.map((outcome) => count(figures[outcome])),
-    latency(figures.p50Ms),
-    latency(figures.p99Ms),
+  const header = ['', ...entries.map(([f]) => f)];
+  const rows = shownOutcomes(results).map((outcome) => [
+    OUTCOME_LABELS[outcome],
+    ...entries.map(([, counts]) => count(counts[outcome])),
   ]);
-  const table = aligned([['operation', ...outcomes, 'median', 'p99'], ...rows], [1, 2, 3, 4, 5, 6]);
-  return table.map((row, i) => [i === 0 ? 'outcomes' : '', row]);
+  return aligned([header, ...rows], [...header.keys()].slice(1));
 }
 
-const SHOWN_ERRORS = 3;
-
-/** The most frequent client errors, with their counts. */
-function errorRows({ errors }: Results): Line[] {
-  const rows = errors.slice(0, SHOWN_ERRORS).map((each) => `${count(each.count)} × ${each.error}`);
-  const hidden = errors.length - SHOWN_ERRORS;
-  if (hidden > 0) rows.push(`and ${plural(hidden, 'other error')} (see results.json)`);
-  return rows.map((row, i) => [i === 0 ? 'errors' : '', row]);
+function latencyTable(results: Results): string[] {
+  const entries = Object.entries(results.operations);
+  if (entries.length === 0) return [];
+  const outcomes = shownOutcomes(results);
+  const latency = (ms: number | null): string => (ms === null ? '-' : duration(ms));
+  const rows = entries.map(([f, counts]) => [
+    f,
+    ...outcomes.map((outcome) => count(counts[outcome])),
+    latency(counts.p50Ms),
+    latency(counts.p99Ms),
+  ]);
+  return aligned([['', ...outcomes, 'median', 'p99'], ...rows], [1, 2, 3, 4, 5, 6]);
 }
 
-/** The end of each node's log, if the cluster did not recover. */
+function listErrors({ errors }: Results, limit: number): string[] {
+  const rows = errors.slice(0, limit).map((entry) => `${count(entry.count)} × ${entry.error}`);
+  const hidden = errors.length - limit;
+  if (hidden > 0) rows.push(`${rows.pop()} (and ${plural(hidden, 'other error')})`);
+  return rows;
+}
+
+/** Returns the end of each node's log, if the cluster did not recover. */
 export function logRows({ logs = {} }: Results): Line[] {
-  return Object.entries(logs).flatMap(([node, lines]) =>
-    lines.map((line, i): Line => [i === 0 ? `log of ${node}` : '', line]),
+  return Object.entries(logs).flatMap(([node, lines]) => labelRows(`log of ${node}`, lines));
+}
+
+function summarizeFaults({ faultKinds }: Results): string[] {
+  if (faultKinds.length === 0) return ['none'];
+  const sum = (field: 'begun' | 'bitten'): string =>
+    count(faultKinds.reduce((total, kind) => total + kind[field], 0));
+  const kinds = faultKinds.map(({ kind, begun, bitten }) =>
+    bitten === begun ? kind : `${kind} (${count(bitten)} of ${count(begun)})`,
   );
+  return [`${sum('bitten')} of ${sum('begun')} took effect: ${kinds.join(', ')}`];
 }
 
-/** A line for each kind of fault: `kill       3/3 bit  gap 610 ms  back 1.02 s, worst 1.40 s`. */
-function faultRows({ faultKinds }: Results): Line[] {
-  return faultKinds.map((kind, i) => {
-    const { begun, bitten, gapMs } = kind;
-    const cells = [
-      kind.kind.padEnd(10),
-      `${count(bitten)}/${count(begun)} bit`.padEnd(8),
-      `gap ${duration(gapMs)}`.padEnd(11),
-      backText(kind),
-    ];
-    return [i === 0 ? 'faults' : '', cells.join(' ')];
-  });
+function faultTable({ faultKinds }: Results): string[] {
+  if (faultKinds.length === 0) return ['none'];
+  const rows = faultKinds.map((kind) => [
+    kind.kind,
+    `${count(kind.bitten)}/${count(kind.begun)}`,
+    duration(kind.gapMs),
+    describeRecovery(kind),
+  ]);
+  return aligned([['', 'effective', 'outage', 'median recovery'], ...rows], [1, 2]);
 }
 
-function backText(kind: KindService): string {
+function describeRecovery(kind: KindService): string {
   const { recoveryMedianMs: median, recoveryWorstMs: worst, unrecovered } = kind;
-  const missing = unrecovered === 0 ? '' : `${count(unrecovered)} never`;
-  if (median === null || worst === null) return `back: ${missing}`;
-  const back = median === 0 ? 'back at once' : `back ${duration(median)}`;
-  const slowest = worst === median ? '' : `worst ${duration(worst)}`;
-  return [back, slowest, missing].filter((part) => part !== '').join(', ');
+  return [
+    median !== null && duration(median),
+    worst !== null && worst !== median && `max ${duration(worst)}`,
+    unrecovered > 0 && `${count(unrecovered)} never`,
+  ]
+    .filter(Boolean)
+    .join(', ');
 }
 
-/** The longest time for which clients of running nodes got nothing; undefined: none. */
+/** Describes the longest time for which the clients of a running node got no response. */
 export function servedText({ service }: Results): string | undefined {
   const { longestGapMs, longestGapNode } = service;
   return longestGapMs === 0
     ? undefined
-    : `longest outage for clients ${duration(longestGapMs)} (${longestGapNode})`;
+    : `clients of ${longestGapNode} were not served for up to ${duration(longestGapMs)}`;
 }
 
-/** `n1 (term 1), n3 (term 2)`; of many the first and the last. */
+const MAX_LEADERS = 5;
+
+/** Lists the leaders, as in `n1 (term 1), n3 (term 2)`. A long list is reduced to its first and last entries. */
 export function leadersText({ leaders = [] }: Pick<Results, 'leaders'>): string | undefined {
   const names = leaders.map(({ node, of }) => `${node} (${of})`);
   if (names.length === 0) return undefined;
-  return names.length <= MOST_LEADERS
+  return names.length <= MAX_LEADERS
     ? names.join(', ')
     : `${count(names.length)}, from ${names[0]} to ${names.at(-1)}`;
 }
 
-const MOST_LEADERS = 5;
+/** Below this event loop delay, timestamps are accurate enough not to mention it. */
+const NOTABLE_DELAY_MS = 20;
 
-function viewsText({ epochs }: Results): string | undefined {
-  if (epochs === null || epochs.first === epochs.last) return undefined;
-  return `${plural(epochs.last - epochs.first, 'view change')}, epoch ${epochs.first} to ${epochs.last}`;
-}
-
-/** Undefined unless the recorder itself was slow enough to matter. */
-function recorderText({ recorder }: Results): string | undefined {
-  const { p99Ms, maxMs } = recorder.loopDelay;
-  return p99Ms < 20
-    ? undefined
-    : `its own event loop was late: p99 ${duration(p99Ms)}, at most ${duration(maxMs)} (this machine is busy)`;
+function detailLines(results: Results): Line[] {
+  const { build, finalReads, finalWrite, epochs } = results;
+  const { p99Ms, maxMs } = results.recorder.loopDelay;
+  return withText([
+    ['executable', build && `${build.path} (sha256 ${build.sha256.slice(0, 12)}…)`],
+    ['final write', finalWrite?.node ? `accepted by ${finalWrite.node}` : undefined],
+    ['final reads', finalReads > 0 ? `${count(finalReads)}, every key on every node` : undefined],
+    ['deferred', judgedLateText(results)],
+    [
+      'views',
+      epochs === null || epochs.first === epochs.last
+        ? undefined
+        : `${plural(epochs.last - epochs.first, 'view change')}, epoch ${epochs.first} to ${epochs.last}`,
+    ],
+    ['leaders', leadersText(results)],
+    [
+      'recorder',
+      p99Ms < NOTABLE_DELAY_MS
+        ? undefined
+        : `event loop delay p99 ${duration(p99Ms)}, max ${duration(maxMs)} (this machine is busy)`,
+    ],
+  ]);
 }

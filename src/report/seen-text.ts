@@ -7,8 +7,8 @@ export function seenText({ seen }: Partial<Pick<Results, 'seen'>>): string | und
   if (seen === undefined || seen === null) return undefined;
   const { atMs, f, key, event, stopped } = seen;
   const what = `${f}${key === null ? '' : ` of key ${key}`} (event ${event})`;
-  const then = stopped ? '; no further operation was begun' : '';
-  return `while it went on, after ${duration(atMs)}, by the ${what}${then}`;
+  const then = stopped ? '; no further operation was started' : '';
+  return `${duration(atMs)} into the run, at the ${what}${then}`;
 }
 
 /** What only the check at the end could judge, and why. Undefined: nothing, or the results are of an older version. */

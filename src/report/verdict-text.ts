@@ -12,7 +12,7 @@ import type { History } from '../history/event.ts';
 import { faultsNear } from './faults-near.ts';
 import { propertiesPraise, propertyLines } from './property-text.ts';
 import { modelLines, transactionLines, transactionsPraise } from './transaction-text.ts';
-import { COLUMNS, type Line, type Style, labelled, painter } from './text.ts';
+import { COLUMNS, type Line, type Style, labelled, painter, withText } from './text.ts';
 import { type Drawn, timeline } from './timeline.ts';
 
 export interface VerdictTextInput {
@@ -21,8 +21,9 @@ export interface VerdictTextInput {
   readonly history: History;
   /** More lines, after those of the verdict: files, the line that repeats the run, … */
   readonly more?: readonly Line[];
-  /** Default: false. */
   readonly color?: boolean;
+  /** Adds the algorithms that were used, their running time and the result of the self-check. */
+  readonly verbose?: boolean;
 }
 
 type Paint = (style: Style, text: string) => string;
@@ -30,14 +31,15 @@ type Paint = (style: Style, text: string) => string;
 /** Several lines, without a line break at the end. */
 export function verdictText(input: VerdictTextInput): string {
   const paint = painter(input.color === true);
-  const { verdict, history, more = [] } = input;
+  const { verdict, history, more = [], verbose = false } = input;
   const lines =
     verdict.valid === true
       ? validLines(verdict, paint)
       : verdict.valid === false
         ? invalidLines(verdict, history, paint)
         : unknownLines(verdict, paint);
-  const rest = [...more, ...helpLine(verdict)].flatMap(labelled);
+  const internals = verbose ? listInternals(verdict) : [];
+  const rest = [...internals, ...more, ...helpLine(verdict)].flatMap(labelled);
   return printable([...lines, ...rest].join('\n'), input.color);
 }
 
@@ -72,40 +74,38 @@ export function praise(judged: Praised): string {
 }
 
 function validLines(verdict: Valid, paint: Paint): string[] {
-  const { checker, checkMs, power, weak } = verdict;
-  const proof =
-    verdict.operations === 0 || verdict.consistency !== undefined || verdict.onlyProperties
-      ? ''
-      : '; linearization found and verified';
-  const lines: Line[] = [
-    ['checked', `${took(checkMs)}${checker}${proof}`],
-    ...modelLines(verdict.consistency),
-    ...propertyLines(verdict.properties),
-  ];
-  if (power !== undefined)
+  const lines: Line[] = [...modelLines(verdict.consistency), ...propertyLines(verdict.properties)];
+  if (verdict.weak === true)
     lines.push([
-      'power',
-      `${count(power.found)} of ${count(power.planted)} planted violations would have been found`,
+      'weak',
+      'the history contains too little to reveal a violation, even an artificial one',
     ]);
-  if (weak === true)
-    lines.push(['weak', 'no violation could even be planted: little was seen that could be wrong']);
   return [`${paint('green', '✔ valid')}   ${praise(verdict)}`, ...lines.flatMap(labelled)];
 }
 
-function unknownLines(
-  { why, detail, keys, operations, checker, checkMs, properties }: Unknown,
-  paint: Paint,
-): string[] {
+function listInternals(verdict: Verdict): Line[] {
+  const { checker, checkMs, operations, consistency, onlyProperties } = verdict;
+  if (checker === 'none') return [];
+  const time = checkMs === undefined ? '' : `${duration(checkMs)}, `;
+  if (verdict.valid !== true) return [['checker', `${time}${checker}`]];
+  const isProved = operations > 0 && consistency === undefined && !onlyProperties;
+  const { power } = verdict;
+  return withText([
+    ['checker', `${time}${checker}${isProved ? '; linearization found and verified' : ''}`],
+    [
+      'self-check',
+      power &&
+        `${count(power.found)} of ${count(power.planted)} artificial violations were detected`,
+    ],
+  ]);
+}
+
+function unknownLines({ why, detail, keys, properties }: Unknown, paint: Paint): string[] {
   const head = wrap(why, COLUMNS - 12);
   const lines: Line[] = [];
   const decided = detail?.['decided'];
-  const judged = checker === 'none' ? '' : checker;
   if (typeof decided === 'number' && keys > 1)
-    lines.push([
-      'decided',
-      `${count(decided)} of ${plural(keys, 'key')}${judged === '' ? '' : ` (${judged})`}`,
-    ]);
-  else if (judged !== '' && operations > 0) lines.push(['checked', `${took(checkMs)}${judged}`]);
+    lines.push(['decided', `${count(decided)} of ${plural(keys, 'key')}`]);
   lines.push(...propertyLines(properties));
   return [
     ...head.map(
@@ -115,15 +115,11 @@ function unknownLines(
   ];
 }
 
-function took(checkMs: number | undefined): string {
-  return checkMs === undefined ? '' : `${duration(checkMs)}, `;
-}
-
 /** Anomalies that are shown in full. Of the others only the number is given. */
 const SHOWN = 2;
 
 function invalidLines(
-  { anomalies, checker, checkMs, consistency, properties }: Invalid,
+  { anomalies, consistency, properties }: Invalid,
   history: History,
   paint: Paint,
 ): string[] {
@@ -137,8 +133,7 @@ function invalidLines(
       'and',
       `${plural(hidden, 'more anomaly', 'more anomalies')} (--json names them all)`,
     ]);
-  lines.push(['checked', `${took(checkMs)}${checker}`], ...modelLines(consistency));
-  lines.push(...propertyLines(properties));
+  lines.push(...modelLines(consistency), ...propertyLines(properties));
   return [...shown, ...lines.flatMap(labelled)];
 }
 
@@ -180,7 +175,7 @@ function anomalyLines(anomaly: Anomaly, history: History, paint: Paint): string[
     call.end?.time ?? call.invoke.time,
   ]);
   const near = faultsNear(history, times);
-  lines.push(...near.flatMap((text, i) => labelled([i === 0 ? 'near it' : '', text])));
+  lines.push(...near.flatMap((text, i) => labelled([i === 0 ? 'faults near' : '', text])));
   return [...lines, ''];
 }
 
@@ -224,16 +219,11 @@ function helpLine(verdict: Verdict): Line[] {
   const said =
     verdict.valid === false
       ? verdict.anomalies.map(({ type }) => (type === 'nonlinearizable' ? 'linearizable' : type))
-      : verdict.valid === true &&
-          verdict.operations > 0 &&
-          verdict.consistency === undefined &&
-          verdict.onlyProperties !== true
-        ? ['linearizable']
-        : verdict.valid === 'unknown'
-          ? ['unknown', verdict.reason]
-          : [];
+      : verdict.valid === 'unknown'
+        ? ['unknown', verdict.reason]
+        : [];
   const known = [...new Set(said)].filter((word) => wordOf(word) !== undefined);
   return known.length === 0
     ? []
-    : [['words', known.map((word) => `hermes help ${word}`).join(' · ')]];
+    : [['help', known.map((word) => `hermes help ${word}`).join(' · ')]];
 }

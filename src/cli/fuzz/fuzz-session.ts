@@ -6,7 +6,7 @@ import { scheduleText } from '../../harness/nemesis/fault-text.ts';
 import { expectStore, runsIn } from '../../history/store.ts';
 import { expectWritable, writeWhole } from '../../history/write-whole.ts';
 import { junitXml } from '../../report/junit.ts';
-import { runText } from '../../report/run-text.ts';
+import { formatRun, formatRunLine } from '../../report/run-text.ts';
 import { Attempts } from '../../harness/runner/attempts.ts';
 import {
   type Batch as RecordedBatch,
@@ -112,7 +112,7 @@ export async function fuzzSession(options: SessionOptions): Promise<Batch> {
           index === recorded.length - 1 ||
           result.verdict.valid !== true ||
           result.results.interrupted;
-        if (!options.quiet && !last) options.print(runText(result, false));
+        if (!options.quiet && !last) options.print(formatRunLine(result));
       },
     );
     const batch: Batch =
@@ -142,7 +142,14 @@ async function finish(options: SessionOptions, batch: Batch): Promise<void> {
   const last = batch.runs.at(-1);
   const brief = told === 'little' && last?.verdict.valid === true;
   if (last !== undefined && !quiet)
-    print(runText(last, !brief, brief ? undefined : await failureLine(options, last)));
+    print(
+      brief
+        ? formatRunLine(last)
+        : formatRun(last, {
+            verbose: told === 'much',
+            suggestion: await failureLine(options, last),
+          }),
+    );
   if (batch.simulated === undefined && !quiet)
     for (const line of toothlessLines(batch.toothless, batch.runs.length)) print(line);
   if (junit === undefined) return;
@@ -156,8 +163,8 @@ async function finish(options: SessionOptions, batch: Batch): Promise<void> {
 function wordsOf({ runs }: Batch): Pick<ShardInfo, 'lines' | 'text'> {
   const last = runs.at(-1);
   return {
-    lines: runs.map((run) => runText(run, false)),
-    text: last === undefined ? '' : runText(last, true),
+    lines: runs.map((run) => formatRunLine(run)),
+    text: last === undefined ? '' : formatRun(last),
   };
 }
 

@@ -7,6 +7,7 @@ import { Rates } from './rates.ts';
 function frameOf(state: Partial<LiveState>): string {
   const whole: LiveState = {
     plan: PLAN,
+    warnings: [],
     steps: [],
     look: undefined,
     checking: false,
