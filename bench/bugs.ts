@@ -1,17 +1,17 @@
 /**
- * How every planted bug is caught, in every world that can show it: `npm run bugs` writes `docs/bugs.json`
- * and from it the tables of `docs/bugs.md`.
+ * Measures how quickly each injectable bug is detected in every environment that can expose it. `npm run bugs` writes
+ * `docs/bugs.json` and generates the tables of `docs/bugs.md` from it.
  *
- *   --worlds explore,sim,clients,real   where to hunt                          (default all)
- *   --only M1,abort-at-once             these bugs only
- *   --states N                          explored states at most                (default 3 million)
- *   --seeds N                           simulated seeds of a bug at most       (default 2000)
- *   --runs N                            runs on real replicas at most          (default 3)
- *   --seconds S                         no further seed or run after that      (default 30)
- *   --minutes M                         no further hunt after that             (default 60)
+ *   --worlds explore,sim,clients,real   environments to search                 (default all)
+ *   --only M1,abort-at-once             only these bugs
+ *   --states N                          maximum states to explore              (default 3 million)
+ *   --seeds N                           maximum simulated seeds per bug        (default 2000)
+ *   --runs N                            maximum runs on real replicas          (default 3)
+ *   --seconds S                         time limit per bug and environment     (default 30)
+ *   --minutes M                         overall time limit                     (default 60)
  *
- * What is not hunted keeps its figures. Rows are written as they come. All of it takes some 40 minutes on two
- * quiet cores: nearly all are the bugs that a world does not show, for which it hunts as long as it may.
+ * Bugs that are skipped keep their previous results, and each row is written as soon as it is known. A full run takes
+ * about 40 minutes on two idle cores, mostly in searches that find nothing and reach their limit.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -63,7 +63,10 @@ async function simulated(bug: BugInfo, invariants: boolean): Promise<Caught[Hunt
   return huntSimulated(bug, { ...limits, invariants });
 }
 
-/** Runs on replicas in processes, their clusters apart from those of whoever works here. */
+/**
+ * Searches for a bug on real replica processes, with a private state directory that keeps the user's clusters
+ * untouched.
+ */
 async function real({ name }: BugInfo): Promise<Caught[HuntingWorld]> {
   const scratch = await mkdtemp(join(tmpdir(), 'hermes-bugs-'));
   process.env['HERMES_STATE'] = join(scratch, 'state');
@@ -122,4 +125,7 @@ for (const bug of wanted)
     const listed = bugList();
     writeFileSync(PAGE, bugsPage(listed, figures, await bugExamples(listed)));
   }
-if (isOver()) console.log(`${flags.minutes} minutes are over: the rest keeps its figures.`);
+if (isOver())
+  console.log(
+    `Reached the ${flags.minutes}-minute limit; the remaining bugs keep their previous results.`,
+  );

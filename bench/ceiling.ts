@@ -1,12 +1,13 @@
 /**
- * How fast plain JavaScript can turn a history into columns: what a reader is to be compared with. Names of fields are
- * told by their length and a letter, words by a hash of their bytes; nothing is checked, paired or judged.
+ * Measures how fast plain JavaScript can parse a history into columns, as an upper bound for the real readers. Fields
+ * are identified by their length and one character, and symbols by a hash of their bytes. Nothing is validated, paired
+ * or checked.
  *
- *     node bench/ceiling.ts FILE      JSON lines, or EDN with one event a line; no map in an event
+ *     node bench/ceiling.ts FILE      JSON Lines, or EDN with one event per line; no nested maps
  */
 import { openSync, readSync } from 'node:fs';
 
-/** Events that there is room for. */
+/** The maximum number of events. */
 const ROWS = 4_200_000;
 const process_ = new Int32Array(ROWS);
 const type = new Uint8Array(ROWS);
@@ -14,14 +15,14 @@ const f = new Uint8Array(ROWS);
 const key = new Int32Array(ROWS);
 const value = new Float64Array(ROWS);
 const time = new Float64Array(ROWS);
-/** What stands in lists, one behind the other. */
+/** The elements of all lists, concatenated. */
 const inner = new Int32Array(16 * ROWS);
 const words = new Map<number, number>();
 
 const [NEWLINE, MAP, CLOSE, LIST, END] = [0x0a, 0x7b, 0x7d, 0x5b, 0x5d];
 const [SPACE, COMMA, COLON, QUOTE] = [0x20, 0x2c, 0x3a, 0x22];
 const [ZERO, NINE, LETTER_I, LETTER_Y] = [0x30, 0x39, 0x69, 0x79];
-/** Blanks, commas, colons, quotes: what may stand before a name or a value; and what ends a word. */
+/** Lookup tables for the bytes that may precede a name or value, and for those that end a token. */
 const BEFORE = new Uint8Array(256);
 for (const c of Buffer.from(' ,:"')) BEFORE[c] = 1;
 const BEHIND = new Uint8Array(256);
@@ -44,7 +45,7 @@ function word(b: Buffer, from: number, to: number): number {
 
 let [row, filled] = [0, 0];
 
-/** Whole lines up to `end`. */
+/** Parses the complete lines up to `end`. */
 function scan(b: Buffer, end: number): void {
   let p = 0;
   while (p < end) {
@@ -79,7 +80,7 @@ function scan(b: Buffer, end: number): void {
   }
 }
 
-/** Answers with where a list ends. */
+/** Parses a list and returns the offset after it. */
 function list(b: Buffer, from: number): number {
   let depth = 0;
   let p = from;
@@ -118,5 +119,5 @@ for (let kept = 0; ;) {
   kept = end - last;
 }
 const { user, system } = process.cpuUsage(began);
-console.log(`${row} events, ${words.size} words; CPU, in ms:`);
+console.log(`${row} events, ${words.size} distinct tokens; CPU time in ms:`);
 console.log((user + system) / 1000);

@@ -1,12 +1,12 @@
 /**
- * How fast the explorer is, and the table of configurations.
+ * Benchmarks the explorer and checks the table of configurations.
  *
- *     node bench/explore.ts                rates: states per second, bytes per state
- *     node bench/explore.ts table [N]      every row of up to N states (default a million), checked
- *     node bench/explore.ts table 3-w111   the rows of these names
+ *     node bench/explore.ts                states per second and bytes per state
+ *     node bench/explore.ts table [N]      check every row with up to N states (default one million)
+ *     node bench/explore.ts table 3-w111   check the named rows
  *
- * Rates are per second of processor time of this process, one core, since a busy machine says nothing
- * about the explorer; wall-clock time is printed beside it.
+ * Rates are per second of this process's CPU time, so that other load does not distort them. Wall-clock time is also
+ * printed.
  */
 import { hermes } from '../src/kv/protocols/hermes/hermes.ts';
 import type { Bounds } from '../src/kv/protocols/model/bounds.ts';
@@ -57,18 +57,18 @@ async function rates(): Promise<void> {
     ['3-r110-rem1', {}],
   ];
   for (const [name, more] of rows) {
-    const title = more.reduce === false ? `${name}, no state left out` : name;
+    const title = more.reduce === false ? `${name}, no reduction` : name;
     console.log(`${title.padEnd(32)}  ${(await measure(name, more)).line}`);
   }
 }
 
-/** False: a count is not the pinned one, or something is wrong. */
+/** Returns false if a configuration is not valid or its state count differs from the pinned one. */
 async function table(words: readonly string[]): Promise<boolean> {
   const most = words.length === 0 ? 1_000_000 : Number(words[0]);
   const rows = ROWS.filter(({ name, states = Infinity }) =>
     Number.isNaN(most) ? words.includes(name) : states <= most,
   );
-  console.log(`${HEAD}  model of the rules`);
+  console.log(`${HEAD}  reference model`);
   let good = true;
   for (const { name, rules, states } of rows) {
     const { valid, distinct, line } = await measure(name);

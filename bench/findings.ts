@@ -1,11 +1,12 @@
 /**
- * How often each published anomaly shows on what is installed here: the numbers of `hermes findings`.
+ * Measures how often each published anomaly reproduces on the locally installed databases. `hermes findings` quotes
+ * these numbers.
  *
  *     node bench/findings.ts [NAME …] [--tries 10] [--record]
  *
- * Each is run with the seeds 1, 2, …, the first time with the run that holds beside it. Ends with 1 where one showed
- * in fewer than eight runs of ten, or its control run was not valid. `--record` keeps the first history that shows it
- * in `histories/findings/`, up to where it does.
+ * Each finding runs with seeds 1, 2, …, and the first seed includes the control run. The exit code is 1 if a finding
+ * reproduces in fewer than 80% of the runs or its control run is not valid. `--record` saves the first reproducing
+ * history, truncated after the anomaly, in `histories/findings/`.
  */
 import { execFile } from 'node:child_process';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -30,7 +31,7 @@ interface Manner {
   readonly record: boolean;
 }
 
-/** Counts and prints. True: all showed as they must, and their control runs held. */
+/** Prints the reproduction rates. Returns true if all are high enough and all control runs were valid. */
 export async function countFindings(
   names: readonly string[],
   { tries, record }: Manner,
@@ -73,7 +74,9 @@ function show(name: string, seed: number, dir: string): Promise<Shown> {
   });
 }
 
-/** Its history up to where the first anomaly is complete, or as much more as it takes to see it. */
+/**
+ * Saves a prefix of the history that extends past the first anomaly and is long enough for the checker to detect it.
+ */
 async function keep(finding: Finding, { anomalies, files }: Results): Promise<void> {
   const text = await readFile(files['history'] as string, 'utf8');
   const [header, ...lines] = text.trimEnd().split('\n');

@@ -1,13 +1,13 @@
 /**
- * How smoothly the page plays a cluster of seven nodes: frames a second, and the longest time between two. Wants an idle
- * machine, and the page: `npm run build`.
+ * Measures the playground's frame rate and longest frame gap with a seven-node cluster. Run `npm run build` first, and
+ * use an idle machine.
  *
- *     node bench/frames.ts [path of Chromium]
+ *     node bench/frames.ts [path to Chromium]
  */
 import { fileURLToPath } from 'node:url';
 import { chromium } from 'playwright-core';
 
-/** Runs in the page: the times of all frames within five seconds. */
+/** A script for the page that collects frame timestamps for five seconds. */
 const DRAWN = `new Promise((done) => {
   const all = [];
   const draw = (now) => {
@@ -28,7 +28,7 @@ for (const width of [1280, 390])
     const gaps = times.slice(1).map((time, i) => time - (times[i] as number));
     const rate = (1000 * gaps.length) / gaps.reduce((sum, gap) => sum + gap, 0);
     console.log(
-      `${protocol}, ${width} px: ${rate.toFixed(1)} frames a second, longest gap ${Math.max(...gaps).toFixed(1)} ms`,
+      `${protocol}, ${width} px: ${rate.toFixed(1)} frames/s, longest gap ${Math.max(...gaps).toFixed(1)} ms`,
     );
     await tab.close();
   }

@@ -1,10 +1,10 @@
 /**
- * How fast the Hermes machine is by itself: one node's share of the work, no sockets, no encoding.
+ * Benchmarks the Hermes state machine of a single node, without sockets or encoding.
  *
  *     node bench/machine.bench.ts
  *
- * `write` is a whole update at its coordinator (request, two ACKs, answer); `follow` the same update
- * at a follower (INV, VAL); `read` a read of a Valid key.
+ * `write` is a complete update at its coordinator (request, two ACKs, response), `follow` is the same update at a
+ * follower (INV, VAL), and `read` reads a Valid key.
  */
 import { timingOf } from '../src/kv/protocols/protocol.ts';
 import { NO_EFFECTS, type Config, type Effects } from '../src/kv/protocols/machine.ts';
@@ -39,7 +39,7 @@ function node(self: number) {
   return machine.init(config, { incarnation: 1, records: [] }, 0, out);
 }
 
-/** Operations per second of the best of five rounds of `count`. */
+/** Prints the operations per second of the best of five rounds of `count` operations. */
 function measure(name: string, count: number, run: (i: number) => void): void {
   let best = 0;
   for (let round = 0; round < 5; round++) {
@@ -82,4 +82,4 @@ measure('read', 2_000_000, (i) => {
   const command = { f: 'get', key: KEYS[i % KEYS.length] as string } as const;
   machine.step(follower, { kind: 'request', id: i, command, deadlineUs: now + 1e6 }, now, out);
 });
-console.log(`${answers} answers`);
+console.log(`${answers} responses`);

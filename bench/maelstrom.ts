@@ -1,5 +1,5 @@
 /**
- * How soon `hermes maelstrom test` asks a node something, and whether it keeps up with many nodes.
+ * Measures the start-up latency of `hermes maelstrom test` and whether it sustains the requested rate with many nodes.
  *
  *     npm run build && node bench/maelstrom.ts [--nodes 25] [--rate 100] [--seconds 10]
  */
@@ -20,7 +20,7 @@ const { values: flags } = parseArgs({
   },
 });
 
-/** A node that answers `echo`, and notes when it was first asked. */
+/** An `echo` node that records the time of its first request. */
 const ECHO = `#!/usr/bin/env node
 const lines = require('node:readline').createInterface({ input: process.stdin });
 const { writeFileSync } = require('node:fs');
@@ -50,15 +50,15 @@ try {
   writeFileSync(echo, ECHO, { mode: 0o755 });
   const began = Date.now();
   maelstrom('-w', 'echo', '--bin', echo, '--node-count', '1', '--time-limit', '2', '--rate', '50');
-  console.log(`from the command to the first request: ${Number(readFileSync(askedAt)) - began} ms`);
+  console.log(`time to first request: ${Number(readFileSync(askedAt)) - began} ms`);
 
   const { nodes, rate, seconds } = flags;
   const load = ['--node-count', nodes, '--rate', rate, '--time-limit', seconds];
   const program = here('../examples/maelstrom/broadcast.ts');
   const { results } = maelstrom('-w', 'broadcast', '--bin', program, ...load);
-  const made = results.stats.count - Number(nodes); // each node is read once more at the end
+  const made = results.stats.count - Number(nodes); // Exclude the final read of each node.
   const perSecond = Math.round(made / Number(seconds));
-  console.log(`${nodes} nodes, ${rate} requests a second asked for: ${perSecond} made`);
+  console.log(`${nodes} nodes, target ${rate} requests/s: achieved ${perSecond}`);
 } finally {
   rmSync(folder, { recursive: true });
 }

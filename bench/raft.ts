@@ -1,6 +1,6 @@
 /**
- * What one committed command costs a protocol with a log, without network and disk: all machines in one process,
- * messages handed over as they are, and written at once. Counted is CPU time, so that other programs do not matter.
+ * Measures the CPU time per committed command in a log-based protocol, without network or disk. All state machines run
+ * in one process, messages are not serialized, and writes are durable immediately.
  *
  *     node bench/raft.ts [raft|paxos|zab]
  */
@@ -17,7 +17,7 @@ class Cluster {
   readonly #states: unknown[] = [];
   readonly #written: number[] = [];
   readonly #sinks: Effects<unknown, unknown>[];
-  /** To whom, from whom, what; from `#at` on. */
+  /** The undelivered messages, as `[to, from, message]`. */
   #mail: (readonly [NodeId, NodeId, unknown])[] = [];
   readonly #timers: Set<string>[];
 
@@ -42,7 +42,7 @@ class Cluster {
     }
   }
 
-  /** Until somebody leads: every timer goes off, the first node's first. */
+  /** Fires every timer in node order until a leader is elected. */
   elect(): void {
     for (let turn = 0; turn < 20 && this.#leader() === undefined; turn++)
       for (const [id, timers] of this.#timers.entries())
@@ -98,7 +98,7 @@ class Cluster {
 
   #sink(id: NodeId): Effects<unknown, unknown> {
     return {
-      // Everything is on disk when the step is over, so nothing has to wait.
+      // Every write is durable by the end of the step, so messages need not be delayed.
       send: (to, message) => void this.#mail.push([to, id, message]),
       reply: () => void this.answered++,
       append: () => ++(this.#written[id] as number),
@@ -121,10 +121,11 @@ for (const members of [1, 3, 5, 7]) {
     const before = process.cpuUsage();
     cluster.ask(COMMANDS);
     const { user, system } = process.cpuUsage(before);
-    if (cluster.answered !== COMMANDS) throw new Error(`${cluster.answered} were answered`);
+    if (cluster.answered !== COMMANDS)
+      throw new Error(`Only ${cluster.answered} of ${COMMANDS} commands completed.`);
     return (user + system) / COMMANDS;
   });
   console.log(
-    `${protocol.name}, ${members} ${members === 1 ? 'member' : 'members'}: ${Math.min(...rounds).toFixed(2)} µs a command (best of 5; worst ${Math.max(...rounds).toFixed(2)})`,
+    `${protocol.name}, ${members} ${members === 1 ? 'member' : 'members'}: ${Math.min(...rounds).toFixed(2)} µs per command (best of 5; worst ${Math.max(...rounds).toFixed(2)})`,
   );
 }

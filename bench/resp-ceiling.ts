@@ -1,6 +1,6 @@
 /**
- * The ceiling for a replica in Node: a RESP server without replication in one process, with our own
- * parser and one write per turn. What it cannot do, no replica on it can.
+ * An unreplicated RESP server that uses the replica's parser and writes once per event-loop turn. Its throughput is an
+ * upper bound for a replica in Node.
  *
  *     node bench/resp-ceiling.ts PORT
  */

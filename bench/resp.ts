@@ -1,11 +1,11 @@
 /**
- * How fast a replica serves clients: redis-benchmark against one of three on direct links, beside a
- * bare RESP server in the same Node (`resp-ceiling.ts`), run in turns on the same machine, so that the
- * ratio means something where absolute numbers do not. Medians of the rounds.
+ * Runs redis-benchmark against one of three directly connected replicas and against a bare RESP server
+ * (`resp-ceiling.ts`). The two alternate on the same machine, so their ratio is meaningful even if the absolute numbers
+ * are noisy. Results are medians over the rounds.
  *
- *     npm run bench:resp -- [rounds] [requests]      default 3 and 200,000; wants redis-benchmark
+ *     npm run bench:resp -- [rounds] [requests]      default 3 and 200,000; requires redis-benchmark
  *
- * HERMES_BENCH_PROFILE=DIR writes a CPU profile of each replica.
+ * Set HERMES_BENCH_PROFILE=DIR to write a CPU profile of each replica.
  */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -28,17 +28,17 @@ const SHAPES = [
   { name: '-P 1', args: ['-P', '1'], requests: Math.ceil(requests / 4) },
 ];
 
-/** Best of several on two cores of an idle machine, operations a second: see the tooling notes. */
+/** Reference results in operations per second: the best of several runs on two idle cores. */
 const KNOWN = {
   'redis-server': { '-P 16': 590_000, '-P 1': 120_000 },
   'bare Node server': { '-P 16': 395_000, '-P 1': 58_000 },
-  'bare sketch, 3 nodes': { '-P 16': 151_000, '-P 1': 18_300 },
+  'minimal prototype, 3 nodes': { '-P 16': 151_000, '-P 1': 18_300 },
 } as const;
 
 interface Measured {
-  /** Requests a second. */
+  /** The number of requests per second. */
   readonly rate: number;
-  /** CPU time per request of each process, µs. */
+  /** The CPU time per request for each process, in µs. */
   readonly cpuUs: readonly number[];
 }
 
@@ -73,7 +73,7 @@ async function listening(port: number): Promise<void> {
     if (up === true) return;
     await pause(50);
   }
-  throw new Error(`nobody listens on port ${port}`);
+  throw new Error(`Nothing is listening on port ${port}.`);
 }
 
 function startReplicas(ports: readonly number[], peerPorts: readonly number[]): ChildProcess[] {
@@ -100,7 +100,7 @@ function startReplicas(ports: readonly number[], peerPorts: readonly number[]): 
   });
 }
 
-/** Runs redis-benchmark against a port; `processes`: whose CPU time is told. */
+/** Runs redis-benchmark against a port and reports the CPU time used by `processes`. */
 async function benchmark(
   port: number,
   processes: readonly ChildProcess[],
@@ -121,7 +121,7 @@ function median(values: readonly number[]): number {
   return values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] as number;
 }
 
-/** CPU time that a process has used, in ms (Linux). */
+/** Returns the CPU time that a process has used, in ms. Linux only. */
 function cpuMs(child: ChildProcess): number {
   try {
     const stat = readFileSync(`/proc/${child.pid}/stat`, 'utf8');
@@ -167,14 +167,14 @@ async function main(): Promise<void> {
       const ceiling: Measured[] = [];
       const ours: Measured[] = [];
       for (let round = 0; round < rounds; round++) {
-        // In turns by design: both see the same noise.
+        // The two servers alternate so that both see the same background noise.
         ceiling.push(await benchmark(bare as number, [bareServer], operation, shape));
         ours.push(await benchmark(ports[0] as number, replicas, operation, shape));
       }
       console.log(row(shape.name, operation, ceiling, ours));
     }
   }
-  console.log('\nKnown SET/s, best of several on two idle cores:');
+  console.log('\nReference SET/s, best of several runs on two idle cores:');
   for (const [name, figures] of Object.entries(KNOWN))
     console.log(
       `  ${name}: ${Object.entries(figures)

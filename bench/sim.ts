@@ -1,10 +1,10 @@
 /**
- * How fast the simulator is on one core: messages handed to machines, operations, seeds and virtual
- * seconds per second of processor time, with 3 and 5 nodes. `node bench/sim.ts [seconds per row]`
+ * Benchmarks the simulator on one core with 3 and 5 nodes: messages, operations, seeds and virtual seconds per CPU
+ * second. Usage: `node bench/sim.ts [seconds per row]`
  *
- * The first rows drive machines alone; the others are whole runs, with clients, faults, recorder and
- * checkers, as `hermes fuzz --runtime sim` makes them. Processor time, since a busy machine says nothing
- * about the simulator; wall-clock time is printed beside it.
+ * The first rows drive only the state machines. The others are complete runs with clients, faults, recorder and
+ * checkers, as in `hermes fuzz --runtime sim`. CPU time is used so that other load does not distort the result;
+ * wall-clock time is also printed.
  */
 import { hermesDataPath } from '../src/kv/protocols/hermes/data-path.ts';
 import { makePlan } from '../src/harness/plan/make-plan.ts';
@@ -16,7 +16,7 @@ import { drawScenario, type Scenario } from '../src/kv/sim/scenario.case.ts';
 import { simulate } from '../src/kv/sim/simulate.case.ts';
 import { NO_DEADLINE } from '../src/kv/sim/step.ts';
 
-/** What one seed came to. */
+/** The work done for one seed. */
 interface Work {
   readonly messages: number;
   readonly operations: number;
@@ -28,7 +28,7 @@ interface Row {
   readonly work: (seed: number) => Work | Promise<Work>;
 }
 
-/** A long run of machines and 16 clients on 8 registers; without faults on a calm network. */
+/** Returns a long scenario with 16 clients on 8 registers. The network is reliable unless `faults` is set. */
 function scenario(seed: number, nodes: number, faults: boolean): Scenario {
   const drawn = drawScenario(seed, {
     nodes: [nodes],

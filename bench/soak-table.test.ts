@@ -48,7 +48,7 @@ const ROWS = [
   }),
 ];
 
-test('faults are summed up by kind, over all runs, without those that were never begun', () => {
+test('sums faults by kind over all runs, excluding faults that never started', () => {
   expect(soakKinds(ROWS)).toEqual([
     {
       kind: 'kill',
@@ -73,13 +73,13 @@ test('faults are summed up by kind, over all runs, without those that were never
   ]);
 });
 
-test('the table names every run, what it showed, and what could not be done here', () => {
+test('lists every run, its verdict and the skipped faults', () => {
   const text = soakMarkdown('All faults', ROWS);
-  expect(text).toContain('2 runs, 3,000 operations, 1.0 minutes: 1 not as they must be (seed 2).');
+  expect(text).toContain('2 runs, 3,000 operations, 1.0 minutes: 1 unexpected (seed 2).');
   expect(text).toContain(
     '| kill | 4 | 3 | 300 ms | 600 ms | 600 ms | 1.20 s | majority 1, one 3 |',
   );
-  expect(text).toContain('Not here: loss (no packets).');
+  expect(text).toContain('Skipped: loss (no packets).');
   expect(text).toContain('| 5 nodes | 1 | valid | 1,500 | 3 | 4 | 30.0 s |  |');
   expect(text).toContain('| 5 nodes | 2 | unknown | 1,500 | 2 | 4 | 30.0 s | lost: a / b |');
   expect(soakMarkdown('None', [])).toContain('0 runs, 0 operations, 0.0 minutes: all as');

@@ -1,17 +1,17 @@
-/** What many runs showed, as tables: the seeds with their verdicts, and the faults by kind. Pure. */
+/** Formats the results of a soak test as tables of verdicts by seed and faults by kind. */
 import { count, duration } from '../src/base/figures.ts';
 import type { FaultResult } from '../src/harness/runner/results.ts';
 
-/** One run. */
+/** The result of one run. */
 export interface SoakRow {
-  /** What was run: the bug that was hunted, or the shape of the run. */
+  /** The injected bug, or a description of the run's parameters. */
   readonly name: string;
   readonly seed: number;
-  /** It ended as it must. */
+  /** Whether the run had the expected verdict. */
   readonly good: boolean;
-  /** `error`: it ended without a verdict. */
+  /** The verdict, or `error` if the run ended without one. */
   readonly valid: boolean | 'unknown' | 'error';
-  /** The anomaly, the reason of doubt, or the error, with a sentence. */
+  /** A description of the anomaly, the reason for an unknown verdict, or the error. */
   readonly why: string;
   readonly ops: number;
   readonly seconds: number;
@@ -23,21 +23,21 @@ export interface SoakRow {
   readonly skipped: readonly { readonly kind: string; readonly reason: string }[];
 }
 
-/** All faults of a kind, over all runs. */
+/** The statistics for one kind of fault over all runs. */
 export interface SoakKind {
   readonly kind: string;
   readonly applied: number;
   readonly bitten: number;
-  /** Times to recovery in ms; null: none was seen. */
+  /** The recovery times in ms, or null if no recovery was observed. */
   readonly recoveryMedianMs: number | null;
   readonly recoveryWorstMs: number | null;
   readonly gapMedianMs: number | null;
   readonly gapWorstMs: number | null;
-  /** How often each shape was applied. */
+  /** The number of times that each shape was applied. */
   readonly shapes: Readonly<Record<string, number>>;
 }
 
-/** By kind, most frequent first. */
+/** Groups the faults by kind, most frequent first. */
 export function soakKinds(rows: readonly SoakRow[]): SoakKind[] {
   const faults = rows.flatMap((row) => row.faults).filter(({ startMs }) => startMs !== null);
   return [...new Set(faults.map(({ kind }) => kind))]
@@ -74,12 +74,11 @@ function shapesOf(faults: SoakRow['faults']): Record<string, number> {
   );
 }
 
-/** The verdict in a word. */
 export function verdictWord(valid: SoakRow['valid']): string {
   return valid === true ? 'valid' : valid === false ? 'invalid' : valid;
 }
 
-/** Markdown: a sentence, the faults by kind, a line per run. */
+/** Renders a summary, the faults by kind and one row per run as Markdown. */
 export function soakMarkdown(title: string, rows: readonly SoakRow[]): string {
   const bad = rows.filter(({ good }) => !good);
   const ops = rows.reduce((sum, row) => sum + row.ops, 0);
@@ -88,10 +87,10 @@ export function soakMarkdown(title: string, rows: readonly SoakRow[]): string {
   return [
     `# ${title}`,
     '',
-    `${count(rows.length)} runs, ${count(ops)} operations, ${minutes.toFixed(1)} minutes: ${bad.length === 0 ? 'all as they must be.' : `${count(bad.length)} not as they must be (${bad.map(({ seed }) => `seed ${seed}`).join(', ')}).`}`,
+    `${count(rows.length)} runs, ${count(ops)} operations, ${minutes.toFixed(1)} minutes: ${bad.length === 0 ? 'all as expected.' : `${count(bad.length)} unexpected (${bad.map(({ seed }) => `seed ${seed}`).join(', ')}).`}`,
     '',
     ...kindTable(soakKinds(rows)),
-    ...[...skipped].map(([kind, reason]) => `Not here: ${kind} (${reason}).`),
+    ...[...skipped].map(([kind, reason]) => `Skipped: ${kind} (${reason}).`),
     '',
     ...runTable(rows),
     '',
@@ -101,7 +100,7 @@ export function soakMarkdown(title: string, rows: readonly SoakRow[]): string {
 function kindTable(kinds: readonly SoakKind[]): string[] {
   if (kinds.length === 0) return [];
   return [
-    '| fault | applied | bit | gap median | gap worst | recovery median | recovery worst | shapes |',
+    '| fault | applied | effective | median outage | worst outage | median recovery | worst recovery | shapes |',
     '| --- | --: | --: | --: | --: | --: | --: | --- |',
     ...kinds.map((kind) =>
       rowOf(

@@ -1,25 +1,25 @@
 /**
- * Runs real clusters many times. `npm run soak` must find nothing in the built-in store or in any installed target,
- * and `npm run soak -- --bugs` must find every injectable bug that real runs can show. A third-party target runs in
- * its default mode with all faults, and for every even seed all cores are kept busy.
+ * Runs real clusters many times. `npm run soak` must find nothing in the built-in store or in any installed target, and
+ * `npm run soak -- --bugs` must find every injectable bug that real runs can expose. A third-party target runs in its
+ * default mode with all faults, and for every even seed all cores are kept busy.
  *
- *   --target NAMES            only these, with commas; hermes is the built-in store
- *   --runtime process|netns|docker   where the nodes run          (default process; for third-party targets auto)
- *   --docker-host URL                the engine of the containers
- *   --count N --first S       seeds S to S+N−1                              (default 50, for third-party targets 10, from 1)
- *   --shard I/N               only every N-th of them, from the I-th on     (1/1)
+ *   --target NAMES            comma-separated targets; hermes is the built-in store
+ *   --runtime process|netns|docker   where the nodes run (default process; auto for third-party targets)
+ *   --docker-host URL         the Docker engine to use
+ *   --count N --first S       seeds S to S+N−1 (default 50, or 10 for third-party targets, from 1)
+ *   --shard I/N               every Nth seed, starting with the Ith (default 1/1)
  *   --nodes N --concurrency C --ops N --nemesis WORDS
- *                             of every run; what is not said is drawn from the seed
- *   --bugs                    hunt planted bugs: all that real runs can show
- *   --findings                count how often each of hermes findings shows on what is installed here
- *   --only NAMES              of these bugs or findings only, by name or number, with commas
- *   --tries N                 seeds per bug, finding                          (default 5)
- *   --limit S                 seconds after which a run is given up         (default 600)
- *   --store DIR               folder for the runs; only those that surprise are kept
- *   --out FILE.json           figures as JSON, and FILE.md as tables, written anew after each run
+ *                             apply to every run; unset values are drawn from the seed
+ *   --bugs                    search for every injectable bug that real runs can expose
+ *   --findings                count how often each of `hermes findings` reproduces locally
+ *   --only NAMES              comma-separated bugs or findings, by name or number
+ *   --tries N                 seeds per bug or finding (default 5)
+ *   --limit S                 timeout per run in seconds (default 600)
+ *   --store DIR               directory for the runs; only unexpected ones are kept
+ *   --out FILE.json           write results to FILE.json and FILE.md after each run
  *
- * A run that ends without a verdict counts as bad, and the next one follows. Clusters are kept apart from
- * those of whoever works on the machine. Ends with 0 when everything was as it must be, else with 1.
+ * A run that ends without a verdict counts as a failure, and the soak test continues. Clusters use a private state
+ * directory. The exit code is 0 if every verdict was as expected, and 1 otherwise.
  */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { availableParallelism, tmpdir } from 'node:os';
@@ -59,14 +59,14 @@ const { values: flags } = parseArgs({
   },
 });
 
-// They have folders of their own.
+// Findings use their own directories.
 if (flags.findings) {
   const manner = { tries: Number(flags.tries), record: false };
   process.exit((await countFindings(flags.only?.split(',') ?? [], manner)) ? 0 : 1);
 }
 
 const store = flags.store ?? (await mkdtemp(join(tmpdir(), 'hermes-soak-')));
-const signals = listenToSignals(() => console.error('finishing this run, then ending'));
+const signals = listenToSignals(() => console.error('Stopping after this run.'));
 const fuzzOptions: Omit<FuzzRunOptions, 'abort'> = {
   store,
   keep: 'never',
@@ -83,7 +83,7 @@ const where = {
   dockerHost: flags['docker-host'],
 } satisfies PlanRequest;
 
-/** What a seed of the soak draws, where flags do not say it. */
+/** Draws the run parameters that were not set by flags from the seed. */
 function drawRequest(seed: number): PlanRequest {
   const own = random(seed).split('soak');
   const nodes = own.pick([3, 5]);
@@ -98,7 +98,7 @@ function drawRequest(seed: number): PlanRequest {
   };
 }
 
-/** Seeds of this shard. */
+/** Returns the seeds of this shard. */
 function seeds(usualCount: number): number[] {
   const [shard = 1, shards = 1] = flags.shard.split('/').map(Number);
   const all = Array.from(
@@ -108,7 +108,7 @@ function seeds(usualCount: number): number[] {
   return all.filter((_, i) => i % shards === shard - 1);
 }
 
-/** A run that is given up, or cannot begin, is a row too; only a signal ends the soak. */
+/** Runs one seed. A run that times out or fails to start also yields a row; only a signal stops the soak test. */
 async function one(
   name: string,
   request: PlanRequest,
@@ -126,7 +126,7 @@ async function one(
     return row;
   } catch (error) {
     if (error instanceof EndedBySignal) throw error;
-    const why = late.aborted ? `given up after ${flags.limit} s` : (error as Error).message;
+    const why = late.aborted ? `timed out after ${flags.limit} s` : (error as Error).message;
     const seconds = (performance.now() - began) / 1000;
     const nothing = { ops: 0, viewChanges: 0, faults: [], skipped: [] };
     const row: SoakRow = { name, seed, good: false, valid: 'error', why, seconds, ...nothing };
@@ -154,13 +154,13 @@ async function tell(row: SoakRow, result: FuzzResult | undefined): Promise<void>
   if (result === undefined) return;
   if (row.good && (flags.bugs || row.valid === true))
     await rm(result.folder.dir, { recursive: true, force: true });
-  else console.log(`  kept: ${result.folder.dir}\n  again: ${result.results.again}`);
+  else console.log(`  kept: ${result.folder.dir}\n  rerun: ${result.results.again}`);
 }
 
-/** After each run, so that a soak that is cut short has its tables too. */
+/** Writes the results. It is called after each run so that an interrupted soak test still has output. */
 async function write(rows: readonly SoakRow[]): Promise<void> {
   if (flags.out === undefined) return;
-  const title = flags.bugs ? 'Planted bugs on real replicas' : 'Soak';
+  const title = flags.bugs ? 'Injected bugs on real replicas' : 'Soak';
   const { platform, arch, version } = process;
   await writeFile(
     flags.out,
@@ -190,7 +190,7 @@ async function soak(): Promise<SoakRow[]> {
   return rows;
 }
 
-/** These workloads show published anomalies of etcd, which `--findings` counts. */
+/** These workloads reproduce published etcd anomalies, which `--findings` counts. */
 const KNOWN_TO_FAIL: ReadonlySet<string> = new Set(['lock', 'watch']);
 
 async function soakTarget(target: ListedTarget, seed: number): Promise<SoakRow> {
@@ -216,7 +216,7 @@ async function soakTarget(target: ListedTarget, seed: number): Promise<SoakRow> 
   }
 }
 
-/** Each planted bug is found within so many seeds. */
+/** Checks that each injected bug is found within `--tries` seeds. */
 async function hunt(): Promise<SoakRow[]> {
   const only = flags.only?.split(',');
   const bugs = bugList().filter((bug) =>
@@ -240,7 +240,7 @@ async function hunt(): Promise<SoakRow[]> {
   return rows;
 }
 
-/** What flags say of a run; planted bugs know the rest themselves. */
+/** Returns the run parameters set by flags. An injected bug supplies its own defaults for the rest. */
 function asked(): PlanRequest {
   return {
     nodes: flags.nodes === undefined ? undefined : Number(flags.nodes),
@@ -250,7 +250,7 @@ function asked(): PlanRequest {
   };
 }
 
-/** Names that nothing found. */
+/** Returns the names of the bugs that no run found. */
 function missed(rows: readonly SoakRow[]): string[] {
   const names = [...new Set(rows.map(({ name }) => name))];
   return names.filter((name) => !rows.some((row) => row.name === name && row.good));
@@ -263,7 +263,7 @@ try {
     : rows.filter(({ good }) => !good).map(({ name, seed }) => `${name} seed ${seed}`);
   const seconds = rows.reduce((sum, row) => sum + row.seconds, 0);
   console.log(
-    `${rows.length} runs, ${(seconds / 60).toFixed(1)} min; ${bad.length === 0 ? 'all as they must be' : `not as they must be: ${bad.join(', ')}`}`,
+    `${rows.length} runs, ${(seconds / 60).toFixed(1)} min; ${bad.length === 0 ? 'all as expected' : `unexpected: ${bad.join(', ')}`}`,
   );
   process.exitCode = bad.length === 0 ? 0 : 1;
   if (

@@ -1,6 +1,6 @@
 #!/usr/bin/env node
-// Runs the commands from their .ts sources, without a build (all but the Ink views), on the Node of the clone
-// where the one that it was started with does not take all of its TypeScript.
+// Runs the commands (except the Ink views) from their TypeScript sources without a build. If the current Node cannot
+// run them, it re-executes under the Node installed in the checkout.
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 

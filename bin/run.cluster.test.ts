@@ -1,8 +1,7 @@
 /**
- * One test per row of the table of exit codes, through the start script, started by each Node that this
- * machine has: the pinned one, and an older one if there is one (as on a machine where only that is
- * installed). The script under test is the real one, in a package of its own whose commands each end in one
- * way; `commands/*.cluster.test.ts` see the same codes from the real commands.
+ * Tests each exit code through the launcher, under the pinned Node and under an older one if it is installed. The real
+ * launcher is copied into a package whose commands each exit in one way. `commands/*.cluster.test.ts` check the same
+ * codes with the real commands.
  */
 import { execFileSync, spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -22,9 +21,9 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 const repo = fileURLToPath(new URL('..', import.meta.url));
-process.env['NODE_ENV'] = 'production'; // as for users; vitest's own value would add warnings of oclif
+process.env['NODE_ENV'] = 'production'; // Vitest's own value would enable oclif warnings that users do not see.
 
-/** The first `node` on PATH or in the usual places on which hermes does not run by itself. */
+/** Returns the first `node` on PATH or in a standard location that is too old for hermes. */
 function olderNode(): string | undefined {
   const folders = [...(process.env['PATH'] ?? '').split(delimiter), '/usr/bin', '/usr/local/bin'];
   return folders
@@ -95,7 +94,7 @@ beforeAll(() => {
 
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
-describe.each(nodes)('through the start script, started by %s', (_, node) => {
+describe.each(nodes)('the launcher, run by %s', (_, node) => {
   const run = (...args: string[]) => {
     const done = spawnSync(node, [join(root, 'bin/run.js'), ...args], {
       encoding: 'utf8',
@@ -127,21 +126,21 @@ describe.each(nodes)('through the start script, started by %s', (_, node) => {
     expect(end.stderr).not.toContain('    at ');
   });
 
-  test('errors are a sentence and a hint, on stderr', () => {
+  test('prints an error message and a hint on stderr', () => {
     expect(run('mendable').stderr).toBe('Error: port 7101 is taken.\n  Choose another.\n');
     expect(run('doen').stderr).toMatch(/Did you mean .* done\?/);
     expect(run('done', '--jsn').stderr).toContain('Did you mean --json?');
     expect(run('fault').stderr).toContain('a fault in hermes');
   });
 
-  test('with --json an error is one document on stdout', () => {
+  test('prints an error as one JSON document on stdout with --json', () => {
     const { stdout } = run('mendable', '--json');
     expect(JSON.parse(stdout)).toEqual({
       error: { message: 'port 7101 is taken.', hint: 'Choose another.' },
     });
   });
 
-  test('commands run on Node 22 or later and inherit no mark of the hand-over', () => {
+  test('runs commands on Node 22 or later without leaking the re-exec marker', () => {
     const [version, mark] = JSON.parse(run('environment').stdout) as [string, string | null];
     expect(Number(version.slice(1).split('.')[0])).toBeGreaterThanOrEqual(22);
     expect(mark).toBeNull();
@@ -151,20 +150,20 @@ describe.each(nodes)('through the start script, started by %s', (_, node) => {
     ['SIGINT', 130],
     ['SIGTERM', 143],
     ['SIGHUP', 129],
-  ] as const)('ended by %s before a verdict: 128 + its number', async (signal, code) => {
+  ] as const)('exits with 128 + the signal number on %s before a verdict', async (signal, code) => {
     const [child, pid] = await started(node, 'waits');
     child.kill(signal);
     expect(await codeOf(child)).toBe(code);
     await gone(pid);
   });
 
-  test('a command that judges on Ctrl-C ends with its verdict', async () => {
+  test('exits with the verdict if the command checks its history on Ctrl-C', async () => {
     const [child] = await started(node, 'judges');
     child.kill('SIGINT');
     expect(await codeOf(child)).toBe(1);
   });
 
-  test('SIGKILL of the start script takes the program with it', async () => {
+  test('kills the child when the launcher receives SIGKILL', async () => {
     const [child, pid] = await started(node, 'waits');
     child.kill('SIGKILL');
     await once(child, 'exit');
@@ -174,7 +173,7 @@ describe.each(nodes)('through the start script, started by %s', (_, node) => {
   test.each([
     ['talks', 0],
     ['verdicttalks', 1],
-  ])('a reader that goes away ends %s quietly: %i', async (command, code) => {
+  ])('exits quietly from %s with code %i when stdout is closed', async (command, code) => {
     const child = spawn(node, [join(root, 'bin/run.js'), command], {
       stdio: ['ignore', 'pipe', 'pipe'],
     });
@@ -186,7 +185,7 @@ describe.each(nodes)('through the start script, started by %s', (_, node) => {
     expect(stderr).toBe('');
   });
 
-  test.skipIf(!existsSync('/dev/full'))('a full disk under stdout is the user’s to mend', () => {
+  test.skipIf(!existsSync('/dev/full'))('reports a full disk on stdout as a user error', () => {
     const end = spawnSync('sh', ['-c', `"${node}" "${root}/bin/run.js" talks > /dev/full`], {
       encoding: 'utf8',
     });
@@ -195,7 +194,7 @@ describe.each(nodes)('through the start script, started by %s', (_, node) => {
   });
 });
 
-describe.each(nodes)('the real commands, started by %s', (_, node) => {
+describe.each(nodes)('the real commands, run by %s', (_, node) => {
   const WRITTEN = [
     { hermes: 1, workload: 'register', model: 'register', initial: null },
     { index: 0, process: 0, type: 'invoke', f: 'write', key: 1, value: 1, time: 10, node: 'n1' },
@@ -215,7 +214,7 @@ describe.each(nodes)('the real commands, started by %s', (_, node) => {
       env: { ...process.env, XDG_STATE_HOME: join(root, 'state') },
     });
 
-  test('check: 0 valid, 1 invalid, 2 unknown, 254 what is no history; the worst of several', () => {
+  test('check exits with 0 if valid, 1 if invalid, 2 if unknown and 254 on bad input, taking the worst of several', () => {
     const valid = file('valid', [...WRITTEN, read(1)]);
     const invalid = file('invalid', [...WRITTEN, read(null)]);
     const empty = file('empty', WRITTEN.slice(0, 1));
@@ -229,7 +228,7 @@ describe.each(nodes)('the real commands, started by %s', (_, node) => {
     expect(run('check', empty, invalid, valid).status).toBe(1);
   });
 
-  test('fuzz: 254 for what it does not know, 143 ended by SIGTERM before a verdict', async () => {
+  test('fuzz exits with 254 on an unknown name and 143 on SIGTERM before a verdict', async () => {
     expect(run('fuzz', '--nemesis', 'bogus').status).toBe(254);
     const args = [
       'fuzz',
@@ -250,19 +249,19 @@ describe.each(nodes)('the real commands, started by %s', (_, node) => {
     expect(await codeOf(child)).toBe(143);
   });
 
-  test('cluster: 254 where there is none', () => {
+  test('cluster exits with 254 if no cluster exists', () => {
     expect(run('cluster', 'heal').status).toBe(254);
   });
 });
 
-describe('what keeps it from starting', () => {
+describe('start-up failures', () => {
   function bare(node: string, parts: readonly string[]): { code: number | null; stderr: string } {
     const folder = mkdtempSync(join(tmpdir(), 'hermes-bare-'));
     try {
       copyStart(folder);
       for (const part of parts) symlinkSync(join(repo, part), join(folder, part));
       writeFileSync(join(folder, 'package.json'), '{"type":"module"}');
-      const env = { ...process.env, PATH: folder, XDG_CACHE_HOME: folder }; // without npm
+      const env = { ...process.env, PATH: folder, XDG_CACHE_HOME: folder }; // This PATH has no npm.
       const end = spawnSync(node, [join(folder, 'bin/run.js'), 'fuzz'], { encoding: 'utf8', env });
       return { code: end.status, stderr: end.stderr };
     } finally {
@@ -270,46 +269,49 @@ describe('what keeps it from starting', () => {
     }
   }
 
-  test.each(nodes)('no build, %s: says how to make one', (_, node) => {
+  test.each(nodes)('explains how to build when the build is missing (%s)', (_, node) => {
     const end = bare(node, ['node_modules']);
     expect(end.code).toBe(254);
     expect(end.stderr).toContain('npm run build');
   });
 
-  test.skipIf(older === undefined)('an older Node and no npm: says what to install', () => {
-    const end = bare(older ?? '', []);
-    expect(end.code).toBe(254);
-    expect(end.stderr).toMatch(
-      /hermes needs Node 22\.13 or later; this is Node .* npm cannot be started/,
-    );
-    expect(end.stderr).toContain('Install Node 24');
-  });
+  test.skipIf(older === undefined)(
+    'explains what to install when Node is too old and npm is missing',
+    () => {
+      const end = bare(older ?? '', []);
+      expect(end.code).toBe(254);
+      expect(end.stderr).toMatch(
+        /hermes needs Node 22\.13 or later; this is Node .* npm cannot be started/,
+      );
+      expect(end.stderr).toContain('Install Node 24');
+    },
+  );
 });
 
-/** The start script, and what it needs before it starts hermes. */
+/** Copies the launcher and the files that it loads before hermes starts. */
 function copyStart(to: string): void {
   for (const part of ['run.js', 'own-node.js', 'oldest-node.cjs', 'node/package.json'])
     cpSync(join(repo, 'bin', part), join(to, 'bin', part));
 }
 
-/** Starts a command that prints the id of its process and then stays. */
+/** Starts a command that prints its pid and keeps running. */
 async function started(node: string, command: string): Promise<[ChildProcess, number]> {
   const child = spawn(node, [join(root, 'bin/run.js'), command], {
     stdio: ['ignore', 'pipe', 'inherit'],
-    detached: true, // not in the foreground of a terminal, if there is one: signals come from us alone
+    detached: true, // Detach from any terminal so that only this test sends signals.
   });
   const [line] = (await once(child.stdout, 'data')) as [Buffer];
   return [child, Number(line.toString())];
 }
 
-/** The code as a shell shows it. */
+/** Returns the exit code as a shell would report it. */
 async function codeOf(child: ChildProcess): Promise<number> {
   const [code, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals | null];
   const numbers = { SIGINT: 130, SIGTERM: 143, SIGHUP: 129 } as Record<string, number>;
   return code ?? numbers[signal ?? ''] ?? -1;
 }
 
-/** Resolves once no process of that id runs (one that nobody has reaped yet does not); the time-out bounds it. */
+/** Resolves once the process has exited or is a zombie. The test timeout bounds the wait. */
 async function gone(pid: number): Promise<void> {
   while (runs(pid)) await new Promise((resolve) => setTimeout(resolve, 20));
 }

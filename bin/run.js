@@ -1,12 +1,12 @@
 #!/usr/bin/env node
-// The start script. Plain JavaScript that Node 20 can parse, since that may be what `node` means here: it
-// then hands over to a Node of its own.
+// The launcher. It is plain JavaScript that Node 20 can parse, so that it can re-execute under a newer Node.
 import { existsSync } from 'node:fs';
-import module from 'node:module'; // not { enableCompileCache }: Node 20 has no such export and dies at link time
+// Node 20 does not export enableCompileCache, so a named import would fail at link time.
+import module from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { OLDEST, isTooOld } from './oldest-node.cjs';
 
-const CANNOT_START = 254; // whatever the user can mend; src/cli/ending.ts has the whole table
+const CANNOT_START = 254; // The exit code for user errors; src/cli/ending.ts lists all codes.
 const root = fileURLToPath(new URL('..', import.meta.url));
 
 if (isTooOld) await startElsewhere();
@@ -17,11 +17,12 @@ async function start() {
   const built = ['src/cli/main.js', 'commands'].map((part) => `${root}dist/${part}`);
   if (!built.every((path) => existsSync(path))) {
     const mend = existsSync(`${root}node_modules`) ? 'npm run build' : 'npm ci';
-    refuse('hermes is not built: its folder dist is missing.', `Run ${mend} in ${root}.`);
+    refuse('hermes is not built: the dist directory is missing.', `Run ${mend} in ${root}.`);
     return;
   }
   module.enableCompileCache?.();
-  if (process.env.DEBUG !== undefined) process.setSourceMapsEnabled(true); // reads a file per module; only stacks need it
+  // Source maps cost one file read per module and only improve stack traces.
+  if (process.env.DEBUG !== undefined) process.setSourceMapsEnabled(true);
   process.env.NODE_ENV ??= 'production';
   const { main } = await import('../dist/src/cli/main.js');
   await main({ root });

@@ -1,4 +1,7 @@
-/** `hermes bench` as a process: its document, its page, what Ctrl-C leaves, and what a comparison ends with. */
+/**
+ * Runs `hermes bench` as a process and checks its JSON output, its page, its cleanup after Ctrl-C and the exit code of
+ * a comparison.
+ */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,7 +15,7 @@ const dir = testFolder();
 const bench = (...flags: string[]) =>
   start(['bench', ...flags], { HERMES_STATE: join(dir, 'state'), CI: '1' }, 'bin/run.js');
 
-/** Processes of clusters that this benchmark started. */
+/** Returns the cluster processes that the benchmark started and that are still running. */
 function left(pid: number | undefined): string[] {
   const all = execFileSync('ps', ['-eo', 'args=', '-ww'], { encoding: 'utf8' }).split('\n');
   return all.filter((line) => line.includes(`bench-${pid}-`));
@@ -20,7 +23,7 @@ function left(pid: number | undefined): string[] {
 
 const SMALL = ['--nodes', '3', '--keys', '300', '--concurrency', '4', '--pipeline', '2'];
 
-test('a short one: its document has the figures, its page the drawings, and nothing stays', async () => {
+test('a short benchmark reports metrics, writes a page with charts and leaves no processes', async () => {
   const page = join(dir, 'page.html');
   const short = ['--time', '0.2', '--warm-up', '0', '--rounds', '1', '--writes', '5,50'];
   const { child, ended } = bench(...SMALL, ...short, '--json', '--page', page);
@@ -44,7 +47,7 @@ test('a short one: its document has the figures, its page the drawings, and noth
   expect((await bench('--compare', file).ended).code).toBe(254);
 });
 
-test('Ctrl-C ends it, and takes its cluster away', async () => {
+test('Ctrl-C stops the benchmark and destroys its cluster', async () => {
   const { child, ended } = bench(...SMALL, '--time', '60');
   await expect.poll(() => left(child.pid).length, { timeout: 60_000 }).toBeGreaterThan(2);
   child.kill('SIGINT');

@@ -1,13 +1,13 @@
-/** `hermes bench`: how much stores answer, how soon, side by side under the same load. */
+/** `hermes bench` compares the throughput and latency of stores under the same load. */
 import { shellWord } from '../src/base/shell-word.ts';
 import { UserError } from '../src/base/user-error.ts';
 import { BENCH_FLAGS } from '../src/cli/bench/flags.ts';
 import { HermesCommand } from '../src/cli/hermes-command.ts';
 
 export default class BenchCommand extends HermesCommand {
-  static override summary = 'how fast stores answer, side by side under the same load';
+  static override summary = 'compare the throughput and latency of stores under the same load';
   static override description =
-    'Starts a cluster of each, lets them take turns under the same load, and removes them again. Each figure is the median of the rounds, with their spread.';
+    'Starts a cluster for each store, applies the same load to each in turn, and destroys the clusters. Each metric is the median over the rounds, shown with its spread.';
   static override examples = [
     '<%= config.bin %> bench',
     '<%= config.bin %> bench --protocol hermes,craq,zab:local --writes 5,50',
@@ -29,7 +29,7 @@ export default class BenchCommand extends HermesCommand {
     const { benchPage } = await import('../src/report/bench/bench-page.ts');
     const document = await benchSession(flags, {
       command: ['hermes bench', ...this.argv.map(shellWord)].join(' '),
-      // A benchmark takes long: its steps are told beside a document too.
+      // A benchmark takes a long time, so progress is printed even with --json.
       tell: (line) => (this.told === 'little' ? undefined : this.note(line)),
     });
     this.log(benchText(document));
@@ -41,8 +41,8 @@ export default class BenchCommand extends HermesCommand {
     const [before, after, more] = files;
     if (before === undefined || after === undefined || more !== undefined)
       throw new UserError(
-        '--compare takes two files.',
-        'The older first: hermes bench --compare before.json after.json',
+        '--compare requires exactly two files.',
+        'Give the older file first: hermes bench --compare before.json after.json',
       );
     const { readDocument } = await import('../src/bench/document.ts');
     const { compare } = await import('../src/bench/compare.ts');

@@ -1,10 +1,10 @@
-/** `hermes maelstrom` without one of its commands: says which there are. */
+/** `hermes maelstrom` without a valid subcommand lists the available ones. */
 import { HermesCommand } from '../src/cli/hermes-command.ts';
 
 export default class MaelstromCommand extends HermesCommand {
-  static override summary = "Maelstrom's commands, without the JVM";
+  static override summary = 'run Maelstrom tests without the JVM';
   static override description =
-    'In a command line written for Maelstrom, "hermes maelstrom" takes the place of "maelstrom" or "java -jar maelstrom.jar".';
+    'Use "hermes maelstrom" in place of "maelstrom" or "java -jar maelstrom.jar" in any Maelstrom command line.';
   static override examples = [
     '<%= config.bin %> maelstrom test -w echo --bin ./echo --node-count 1 --time-limit 10',
     '<%= config.bin %> maelstrom test --challenge 3d --bin ./broadcast',
@@ -18,7 +18,7 @@ export default class MaelstromCommand extends HermesCommand {
       .filter((id) => id.startsWith('maelstrom:'))
       .map((id) => id.slice('maelstrom:'.length));
     const [typed] = argv as string[];
-    const what = typed === undefined ? 'No command was named' : `There is no command "${typed}"`;
+    const what = typed === undefined ? 'No command given' : `Unknown command "${typed}"`;
     throw new UserError(`${what}.`, `Commands: ${names.join(', ')}.`);
   }
 }

@@ -1,4 +1,4 @@
-/** `hermes serve` as a process: where it says that it is, it answers; Ctrl-C ends it at once. */
+/** Runs `hermes serve` as a process. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
@@ -8,7 +8,7 @@ import { testFolder } from '../src/history/folder.case.ts';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const store = testFolder();
 
-test('it answers where it says, and ends by Ctrl-C though a browser is connected', async () => {
+test('serves at the printed URL and exits on Ctrl-C while a browser is connected', async () => {
   const argv = ['bin/dev.js', 'serve', '--port', '0', '--json', '--store', store];
   const child = spawn(process.execPath, argv, { cwd: root });
   let said = '';

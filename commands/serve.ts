@@ -1,12 +1,11 @@
-/** `hermes serve`: the recorded runs in a browser. */
+/** `hermes serve` shows the recorded runs in a browser. */
 import { HermesCommand } from '../src/cli/hermes-command.ts';
 import { Flags } from '../src/cli/oclif.ts';
 
 export default class ServeCommand extends HermesCommand {
-  static override summary =
-    'look at the recorded runs in a browser: find, compare, hand on, remove';
+  static override summary = 'browse, compare, export and delete recorded runs in a browser';
   static override description =
-    'Serves a page on this machine alone. It lists the runs of the store, the newest first, those of Jepsen and Maelstrom too, shows how far a run is that goes on, and gives a run as one file. Ctrl-C ends it.';
+    'Serves a web page on localhost. The page lists the runs in the store, newest first, including Jepsen and Maelstrom runs. It shows the progress of active runs and can export a run as a single file. Press Ctrl-C to stop.';
   static override examples = [
     '<%= config.bin %> serve --open',
     '<%= config.bin %> serve --store ~/jepsen/store --port 8000',
@@ -16,10 +15,10 @@ export default class ServeCommand extends HermesCommand {
       char: 'p',
       min: 0,
       max: 65_535,
-      description: 'port to listen at (default: 7400, or the next one that is free)',
+      description: 'port to listen on (default: 7400, or the next free port)',
     }),
-    open: Flags.boolean({ description: 'show it in the browser' }),
-    store: Flags.string({ default: 'histories', description: 'folder of the recorded runs' }),
+    open: Flags.boolean({ description: 'open the page in a browser' }),
+    store: Flags.string({ default: 'histories', description: 'directory of recorded runs' }),
   };
 
   async run(): Promise<never> {
@@ -36,9 +35,9 @@ export default class ServeCommand extends HermesCommand {
     );
     if (this.jsonEnabled()) this.logJson({ url, store: flags.store });
     else this.log(url);
-    this.progress(`the runs in ${flags.store}, for this machine alone; Ctrl-C ends it`);
+    this.progress(`Serving the runs in ${flags.store} on localhost. Press Ctrl-C to stop.`);
     if (flags.open) await this.browse(url);
-    // A signal ends the process: nothing is open that would have to be put away.
+    // Nothing needs cleanup, so the default signal handlers can terminate the process.
     return new Promise<never>(() => undefined);
   }
 }

@@ -1,13 +1,13 @@
-/** The command `hermes` for the tests of the examples, in a folder of its own. */
+/** Runs the `hermes` command in a temporary directory for the tests of the examples. */
 import { spawn } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-const START = fileURLToPath(new URL('../bin/dev.js', import.meta.url));
+const LAUNCHER = fileURLToPath(new URL('../bin/dev.js', import.meta.url));
 
-/** What `--json` prints, as far as the examples look at it. */
+/** The part of the `--json` output that these tests use. */
 export interface Document {
   readonly valid: boolean | 'unknown';
   readonly ops: number;
@@ -25,20 +25,20 @@ export interface Document {
   }[];
 }
 
-export interface Ended {
+export interface CommandResult {
   readonly code: number | null;
   readonly document: Document;
 }
 
-/** Runs `hermes … --json` with processes as nodes. Everything that it leaves is removed. */
+/** Runs `hermes … --json` with the process runtime and removes its files afterwards. */
 export async function hermes(
   args: readonly string[],
   env: Readonly<Record<string, string>> = {},
-): Promise<Ended> {
-  const folder = await mkdtemp(join(tmpdir(), 'hermes-example-'));
-  const own = { HERMES_STATE: join(folder, 's'), HERMES_RUNTIME: 'process' };
-  const child = spawn(process.execPath, [START, ...args, '--json'], {
-    cwd: folder,
+): Promise<CommandResult> {
+  const dir = await mkdtemp(join(tmpdir(), 'hermes-example-'));
+  const own = { HERMES_STATE: join(dir, 's'), HERMES_RUNTIME: 'process' };
+  const child = spawn(process.execPath, [LAUNCHER, ...args, '--json'], {
+    cwd: dir,
     env: { ...process.env, ...own, ...env },
     stdio: ['ignore', 'pipe', 'inherit'],
   });
@@ -48,11 +48,11 @@ export async function hermes(
     const code = await new Promise<number | null>((resolve) => child.on('close', resolve));
     return { code, document: JSON.parse(stdout) as Document };
   } finally {
-    await rm(folder, { recursive: true });
+    await rm(dir, { recursive: true });
   }
 }
 
-/** Path of a file of an example. */
-export function pathOf(file: string, from: string): string {
+/** Resolves the path of a file in an example. */
+export function examplePath(file: string, from: string): string {
   return fileURLToPath(new URL(file, from));
 }

@@ -1,11 +1,11 @@
 /**
- * Makes `histories/examples/`: one valid run, and one for each planted bug that real processes show,
- * each cut down to one key and to what was recorded until shortly after it failed.
+ * Generates `histories/examples/`: one valid history, and one for each injectable bug that real processes can expose.
+ * Each is reduced to one key and truncated shortly after the anomaly.
  *
- *     npm run examples [-- BUG…]       everything, or only these (`valid` too)
+ *     npm run examples [-- BUG…]       all histories, or only the named ones (including `valid`)
  *
- * A key alone is as good as the whole: linearizability is local. A prefix is too: its open operations
- * are unknown. The header says with which bug and seed it was recorded.
+ * One key is enough because linearizability is local. A prefix is enough because its pending operations count as
+ * indeterminate. The header records the bug and the seed.
  */
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -35,7 +35,7 @@ async function hermes(...args: string[]): Promise<unknown> {
   return JSON.parse(stdout);
 }
 
-/** Small runs first; else what the bug itself says that a run needs to show it. */
+/** Small runs are tried first, followed by runs with the bug's own default parameters. */
 const SMALL = ['--nodes', '3', '--ops', '1500', '--ops-per-key', '60'];
 
 async function fuzz(
@@ -44,7 +44,7 @@ async function fuzz(
   bug: string | undefined,
   size: readonly string[],
 ): Promise<Document> {
-  const planted = bug === undefined ? [] : ['--bug', bug];
+  const bugFlags = bug === undefined ? [] : ['--bug', bug];
   return (await hermes(
     'fuzz',
     '--store',
@@ -52,12 +52,12 @@ async function fuzz(
     '--seed',
     `${seed}`,
     ...size,
-    ...planted,
+    ...bugFlags,
   )) as Document;
 }
 
-/** Lines of one key, and the faults, up to the given event and a little more. */
-function cut(text: string, key: unknown, last: number, more: object): string {
+/** Keeps the events of one key and the faults, up to shortly after the event `last`. */
+function reduceHistory(text: string, key: unknown, last: number, extraHeader: object): string {
   const [header = '{}', ...lines] = text.trimEnd().split('\n');
   const kept = lines.filter((line) => {
     const event = JSON.parse(line) as { index: number; process: unknown; key?: unknown };
@@ -66,20 +66,24 @@ function cut(text: string, key: unknown, last: number, more: object): string {
   const events = kept.filter(
     (line, i) => i < 8 || (JSON.parse(line) as { index: number }).index <= last + 40,
   );
-  return `${[JSON.stringify({ ...(JSON.parse(header) as object), ...more }), ...events].join('\n')}\n`;
+  return `${[JSON.stringify({ ...(JSON.parse(header) as object), ...extraHeader }), ...events].join('\n')}\n`;
 }
 
-/** The smallest anomaly of the run as a history that still shows it. */
-async function example(document: Document, bug: string, seed: number): Promise<string | undefined> {
+/** Returns a reduced history that still shows the run's smallest anomaly. */
+async function reduceToAnomaly(
+  document: Document,
+  bug: string,
+  seed: number,
+): Promise<string | undefined> {
   const text = await readFile(document.files['history'] ?? '', 'utf8');
-  const of = (wanted: string): Anomaly[] =>
+  const ofType = (wanted: string): Anomaly[] =>
     document.anomalies
       .filter(({ type }) => type === wanted)
       .toSorted((x, y) => x.operations.length - y.operations.length);
-  const found = [...of('nonlinearizable'), ...of('divergent')];
+  const found = [...ofType('nonlinearizable'), ...ofType('divergent')];
   for (const { key, type, operations } of found) {
     const last = type === 'divergent' ? Infinity : Math.max(...operations) + 40;
-    const small = cut(text, key, last, { bug, seed });
+    const small = reduceHistory(text, key, last, { bug, seed });
     if (checkHistory(parseHistory(small).history).valid === false) return small;
   }
   return undefined;
@@ -89,30 +93,34 @@ async function make(bug: string, store: string): Promise<string> {
   for (const size of [SMALL, []])
     for (let seed = 1; seed <= SEEDS; seed++) {
       const document = await fuzz(store, seed, bug, size);
-      const small = document.valid === false ? await example(document, bug, seed) : undefined;
+      const small =
+        document.valid === false ? await reduceToAnomaly(document, bug, seed) : undefined;
       if (small === undefined) continue;
       await writeFile(join(target, `${bug}.jsonl`), small);
       return `${bug}: seed ${seed}, ${small.split('\n').length - 2} events`;
     }
-  return `${bug}: not shown by ${SEEDS} seeds of either size`;
+  return `${bug}: not detected in ${SEEDS} seeds of either size`;
 }
 
 async function makeValid(store: string): Promise<string> {
   const document = await fuzz(store, 1, undefined, SMALL);
-  if (document.valid !== true) throw new Error(`the run without a bug is ${document.valid}`);
+  if (document.valid !== true)
+    throw new Error(
+      `Expected the run without a bug to be valid, but its verdict is ${document.valid}.`,
+    );
   const text = await readFile(document.files['history'] ?? '', 'utf8');
-  const small = cut(text, 3, Infinity, { seed: 1 });
+  const small = reduceHistory(text, 3, Infinity, { seed: 1 });
   await writeFile(join(target, 'valid.jsonl'), small);
   return `valid: ${small.split('\n').length - 2} events`;
 }
 
 const { bugs } = (await hermes('bugs')) as { bugs: { name: string; cannot?: string }[] };
 const possible = bugs.filter(({ cannot }) => cannot === undefined).map(({ name }) => name);
-const asked = process.argv.slice(2);
+const requested = process.argv.slice(2);
 const store = await mkdtemp(join(tmpdir(), 'hermes-examples-'));
 try {
   await mkdir(target, { recursive: true });
-  for (const name of asked.length > 0 ? asked : ['valid', ...possible])
+  for (const name of requested.length > 0 ? requested : ['valid', ...possible])
     console.log(await (name === 'valid' ? makeValid(store) : make(name, store)));
 } finally {
   await rm(store, { recursive: true });

@@ -1,4 +1,4 @@
-/** The page needs nothing that only Node has: whatever does is named before it reaches a browser. */
+/** Checks that the build rejects Node-only dependencies before they can reach a browser. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -19,15 +19,17 @@ test.each([
   ['globalThis.x = process.pid;', 'process'],
   ['globalThis.x = () => setImmediate(() => {});', 'setImmediate'],
 ])('%s', async (source, named) => {
-  await expect(bundle(entry(source))).rejects.toThrow(`the page would need ${named} of Node`);
+  await expect(bundle(entry(source))).rejects.toThrow(
+    `The page depends on Node-only APIs: ${named}.`,
+  );
 });
 
-test('what only looks like it passes, and bytes have a stand-in', async () => {
+test('accepts code that only resembles Node APIs, and substitutes Buffer', async () => {
   const source = `const at = { process: 1 }; globalThis.x = [at.process, Buffer.from('a')];`;
   expect((await bundle(entry(source))).code).toContain('process');
 });
 
-test('the page itself bundles, with the notice of each library', { timeout: 120_000 }, async () => {
+test('bundles the page with the licence notice of each library', { timeout: 120_000 }, async () => {
   const text = await pageText();
   expect(text.length).toBeGreaterThan(100_000);
   const notices = text.slice(text.lastIndexOf('<!--')).split('\n## ').slice(1);

@@ -1,5 +1,5 @@
-// Part of a build: dist/page.html, hermes in a browser. One file that holds all it needs, made from the same modules
-// as the commands; what only Node has is replaced by the files below.
+// Builds dist/page.html, the self-contained browser playground. It uses the same modules as the commands, with browser
+// substitutes for those that need Node.
 import { createHash } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
@@ -12,7 +12,7 @@ import { formatLicenses } from './licenses.ts';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const inPage = (name: string): string => `${root}src/web/playground/instead/${name}.ts`;
 
-/** What stands in for modules of Node, and for those of ours that rest on it. */
+/** The browser substitutes for Node's built-in modules and for our modules that depend on them. */
 const INSTEAD: Readonly<Record<string, string>> = {
   'node:buffer': inPage('buffer'),
   'node:path': inPage('path'),
@@ -24,10 +24,10 @@ const INSTEAD: Readonly<Record<string, string>> = {
   [`${root}src/checkers/analyze/user-modules.ts`]: inPage('user-modules'),
 };
 
-/** The only script that reports bring, so that their policy is known beforehand. */
+/** Reports contain only one script, so their content security policy can be computed at build time. */
 const POLICY = `export const policyOf = () => ${JSON.stringify(policyOf(PAGE_SCRIPT))};`;
 
-/** Modules of which the page takes what they come to, and not what they need for it. */
+/** Modules that are evaluated at build time, so that the page includes their values but not their dependencies. */
 const FINISHED: Readonly<Record<string, () => Promise<string>>> = {
   [`${root}src/report/html/policy.ts`]: async () => POLICY,
   [`${root}src/web/playground/watch/findings.ts`]: async () => {
@@ -37,11 +37,11 @@ const FINISHED: Readonly<Record<string, () => Promise<string>>> = {
 };
 const FINISHED_MARK = '\0finished:';
 
-/** Globals of Node: a free one gets a name that is found in the bundle. */
+/** Node's globals. Free references to them are renamed with a marker so that they can be detected in the bundle. */
 const GLOBALS = ['process', 'global', 'setImmediate', '__dirname', '__filename'];
 const MARK = 'ONLY_IN_NODE_';
 
-/** The script of the page, or of another entry. Throws where something in it needs Node. */
+/** Bundles the page's script or another entry point. Throws if the result depends on Node. */
 export async function bundle(
   entry = `${root}src/web/playground/main.tsx`,
 ): Promise<Rolldown.OutputChunk> {
@@ -74,7 +74,8 @@ export async function bundle(
   });
   const [chunk] = (built as Rolldown.RolldownOutput).output;
   const missing = new Set(chunk.code.match(new RegExp(`(?<=${MARK})\\w+`, 'g')));
-  if (missing.size > 0) throw new Error(`the page would need ${[...missing].join(', ')} of Node`);
+  if (missing.size > 0)
+    throw new Error(`The page depends on Node-only APIs: ${[...missing].join(', ')}.`);
   return chunk;
 }
 
@@ -88,7 +89,7 @@ const insteadOfNode: Plugin = {
     if (Object.hasOwn(FINISHED, found)) return FINISHED_MARK + found;
     const other = INSTEAD[found];
     if (other !== undefined) return other;
-    // What is not used of it falls away.
+    // Unused imports of Node's modules are removed by tree shaking.
     return specifier.startsWith('node:')
       ? { id: specifier, external: true, moduleSideEffects: false }
       : null;
@@ -97,7 +98,10 @@ const insteadOfNode: Plugin = {
     id.startsWith(FINISHED_MARK) ? FINISHED[id.slice(FINISHED_MARK.length)]?.() : null,
 };
 
-/** The whole file. Its policy lets its own script run, here and as a worker, and nothing be asked of the network. */
+/**
+ * Returns the complete HTML file. Its content security policy allows its own script, also as a worker, and forbids
+ * network access.
+ */
 export async function pageText() {
   const { code, moduleIds } = await bundle();
   // The page is published by itself, so it must carry the notices. They must not end their comment.
@@ -117,7 +121,7 @@ export async function pageText() {
 <style>${STYLE}</style>
 </head>
 <body>
-<noscript>This page judges and simulates by itself, and needs JavaScript for it.</noscript>
+<noscript>This page checks histories and runs simulations in the browser, so it requires JavaScript.</noscript>
 <script>${script}</script>
 <!--
 ${licenses}-->

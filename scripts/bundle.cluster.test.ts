@@ -1,4 +1,7 @@
-/** What a build is for: a start reads few files, and classes that are told apart by identity are there once. */
+/**
+ * Checks that the bundled build loads few files at start-up and contains one copy of each class that is compared by
+ * identity.
+ */
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
@@ -20,10 +23,10 @@ function loadedBy(...argv: string[]): string[] {
   return stderr.split('\n').filter((line) => line.startsWith('file:'));
 }
 
-test('a check of a small history reads some tens of files, oclif among them as one', () => {
+test('checking a small history loads fewer than 90 files, with oclif bundled into one', () => {
   const loaded = loadedBy('check', 'histories/examples/valid.jsonl', '--verdict-only');
   expect(loaded.filter((url) => url.endsWith('/tui/oclif.js'))).toHaveLength(1);
   expect(loaded.filter((url) => url.includes('/@oclif/'))).toEqual([]);
   expect(loaded.filter((url) => url.endsWith('/base/user-error.js'))).toHaveLength(1);
-  expect(loaded.length).toBeLessThan(90); // of some three hundred without it
+  expect(loaded.length).toBeLessThan(90); // The unbundled build loads about 300.
 });

@@ -1,6 +1,6 @@
-// Part of a build: takes in every library, so that the package depends on none, and makes a few large files of
-// the many small ones that most starts would read one by one. Each stands in place of the file that the
-// compiler made of the same source; what several of them need is in dist/shared.
+// Bundles every library, so that the package has no dependencies, and merges the many small modules loaded at start-up
+// into a few large files. Each bundle replaces the compiler's output for its entry point, and shared chunks go to
+// dist/shared.
 import { existsSync, readFileSync } from 'node:fs';
 import { readdir, rm, writeFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
@@ -47,7 +47,9 @@ function sourceOf(file) {
   return existsSync(path) ? path : `${path}x`;
 }
 
-/** Asked of one file many times. */
+/**
+ * Returns whether a module must stay out of the bundles. The result is cached because each file is imported many times.
+ */
 function isLeft(id) {
   if (!left.has(id)) {
     const byIdentity = /\/base\/(user-error|pasteable)\.ts$/.test(id);
@@ -57,8 +59,8 @@ function isLeft(id) {
 }
 
 /**
- * Two kinds of files are left as the compiler made them: what finds other files from where it stands, and
- * what must be there once for all: a class that is told apart by identity, how the program was started.
+ * Keeps two kinds of modules external: those that locate other files relative to `import.meta`, and those that must be
+ * singletons, such as a class compared by identity or the record of how the program was started.
  */
 async function asCompiled(specifier, importer) {
   if (importer === undefined || !specifier.startsWith('.')) return null;

@@ -1,4 +1,4 @@
-/** Files of `src`, without their ending, that the build makes large ones of: what `scripts/bundle.js` is for. */
+/** The entry points that `scripts/bundle.js` bundles, without their file extensions. */
 export const BUNDLED = [
   'src/cli/oclif',
   'src/cli/hermes-command',

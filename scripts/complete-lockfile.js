@@ -1,6 +1,6 @@
-// Adds to package-lock.json the optional dependencies that npm left out because the registry it asked did not
-// have them (binaries for other platforms, behind a mirror): `npm ci` refuses a lockfile without them, also on
-// machines that would never install them. With --check it only says what is missing.
+// Adds the optional dependencies that npm omitted from package-lock.json because its registry lacked them, such as
+// binaries for other platforms behind a mirror. `npm ci` rejects a lockfile without them, even on machines that would
+// not install them. With --check, the script only lists them.
 import { readFileSync, writeFileSync } from 'node:fs';
 
 const file = new URL('../package-lock.json', import.meta.url);
@@ -20,7 +20,7 @@ for (const [path, parent] of Object.entries(lock.packages)) {
 for (const { name, version, dev } of missing) {
   console.log(`missing: ${name} ${version}`);
   const [, os, cpu, abi] = PLATFORM.exec(name) ?? [];
-  if (os === undefined) throw new Error(`${name}: its name does not say for which platform it is`);
+  if (os === undefined) throw new Error(`Cannot infer the platform of ${name} from its name.`);
   const libc =
     os === 'linux' && abi !== undefined ? [abi.startsWith('musl') ? 'musl' : 'glibc'] : undefined;
   lock.packages[`node_modules/${name}`] = {

@@ -1,6 +1,6 @@
-// The end of a build: removes what a former build made of sources that are gone (a command among them would
-// live on), and writes oclif.manifest.json, which oclif believes before it looks into dist/commands. With
-// --remove, the beginning of one: a build that fails half-way must not leave the old list of commands.
+// The last build step. It removes compiled files whose sources no longer exist, which would keep deleted commands
+// alive, and writes oclif.manifest.json, which oclif prefers to scanning dist/commands. With --remove it is the first
+// step and deletes the manifest, so that a failed build leaves no stale command list.
 import { existsSync, globSync, rmSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';

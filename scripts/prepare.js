@@ -1,6 +1,6 @@
-// npm runs this after `npm ci`, before `npm pack`, and also (unseen, its output dropped) at the first
-// `npx hermes` in a clone, when it links the clone into its own cache. Then there is nothing to do: a clone
-// that was installed is built, and the start script says so if it is not.
+// npm runs this script after `npm ci`, before `npm pack`, and silently on the first `npx hermes` in a checkout, when it
+// links the checkout into its cache. The last case needs no build: an installed checkout is already built, and the
+// launcher reports it if not.
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 

@@ -1,5 +1,5 @@
-// Before all tests: the programs that they start, hundreds of times, find their sources compiled, which saves
-// most of what a start costs. Not where coverage is counted, which the cache would blur.
+// Enables Node's compile cache for the hundreds of processes that the tests start, which removes most of their start-up
+// cost. The cache is disabled under coverage because it distorts the counts.
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
@@ -8,7 +8,8 @@ const root = new URL('../', import.meta.url);
 export default function setup({ config }) {
   if (config.coverage.enabled) return;
   process.env.NODE_COMPILE_CACHE = fileURLToPath(new URL('node_modules/.compile-cache', root));
-  // Node writes the cache when a process ends by itself, and the tests kill replicas. This one knows no such flag.
+  // Node writes the cache only on a normal exit, but the tests kill replicas. An unknown flag makes this one exit
+  // normally.
   const replica = fileURLToPath(new URL('src/kv/server/main.ts', root));
   spawnSync(process.execPath, [replica, '--end'], { stdio: 'ignore' });
 }

@@ -1,4 +1,4 @@
-// What `import … from 'hermes'` gives.
+// The entry point for `import … from 'hermes'`.
 import './refuse-old-node.cjs';
 
 export * from '../../dist/src/api.js';

@@ -1,20 +1,22 @@
-/** `hermes maelstrom analyze`: a stored test, judged again. */
+/** `hermes maelstrom analyze` checks a stored test again. */
 import { HermesCommand } from '../../src/cli/hermes-command.ts';
 import { Args, Flags } from '../../src/cli/oclif.ts';
 
 export default class MaelstromAnalyzeCommand extends HermesCommand {
-  static override summary = 'judge a recorded test of a node again';
+  static override summary = 'check a recorded test again';
   static override description =
-    'TEST is the folder of a test, or a number: -1 for the latest, 0 for the first. Nothing is started; results.edn and the pictures are written anew.';
+    'TEST is a test directory or an index: -1 for the latest, 0 for the first. No nodes are started; results.edn and the charts are regenerated.';
   static override examples = [
     '<%= config.bin %> maelstrom analyze',
     '<%= config.bin %> maelstrom analyze -t -2',
     '<%= config.bin %> maelstrom analyze store/broadcast/latest',
   ];
-  static override args = { test: Args.string({ description: 'which test; default: the latest' }) };
+  static override args = {
+    test: Args.string({ description: 'test directory or index (default: the latest)' }),
+  };
   static override flags = {
-    test: Flags.string({ char: 't', summary: 'the same, as Maelstrom has it' }),
-    store: Flags.string({ summary: 'folder of the recorded tests', default: 'store' }),
+    test: Flags.string({ char: 't', summary: 'same as TEST, for compatibility with Maelstrom' }),
+    store: Flags.string({ summary: 'directory of recorded tests', default: 'store' }),
   };
 
   async run(): Promise<object> {

@@ -1,22 +1,26 @@
-/** `hermes maelstrom demo`: a test of every workload, with programs that come with hermes. */
+/** `hermes maelstrom demo` runs every workload against the bundled example nodes. */
 import type { Outcome } from '../../src/maelstrom/demos.ts';
 import { HermesCommand } from '../../src/cli/hermes-command.ts';
 import { TEST_FLAGS } from '../../src/cli/maelstrom/test-flags.ts';
 import { Flags } from '../../src/cli/oclif.ts';
 
 export default class MaelstromDemoCommand extends HermesCommand {
-  static override summary = 'run a test of every workload, with nodes that come with hermes';
+  static override summary = 'run every workload against the bundled example nodes';
   static override description =
-    'Takes the flags of hermes maelstrom test. Ends with 0 when all is well, else with 255 if a node crashed, 2 if a test had no verdict, 1 if one was wrong. The programs are in examples/maelstrom.';
+    'Accepts the flags of hermes maelstrom test. Exits with 255 if a node crashed, 2 if a verdict was unknown, 1 if a test was invalid, and 0 otherwise. The nodes are in examples/maelstrom.';
   static override examples = [
     '<%= config.bin %> maelstrom demo',
     '<%= config.bin %> maelstrom demo --nemesis partition --nemesis-interval 2 --time-limit 10',
   ];
   static override flags = {
     ...TEST_FLAGS,
-    'time-limit': Flags.integer({ summary: 'seconds of load, each test', default: 5, min: 0 }),
-    // Fewer in that time, and some kind of request may never succeed by chance.
-    rate: Flags.string({ summary: 'requests per second, all clients together', default: '50' }),
+    'time-limit': Flags.integer({
+      summary: 'duration of each test, in seconds',
+      default: 5,
+      min: 0,
+    }),
+    // At a lower rate, some operation type might never succeed in such a short test.
+    rate: Flags.string({ summary: 'total requests per second across all clients', default: '50' }),
   };
 
   async run(): Promise<object> {

@@ -1,17 +1,17 @@
-/** `hermes maelstrom doc`: the protocol and the workloads as pages to read. */
+/** `hermes maelstrom doc` writes reference pages for the protocol and the workloads. */
 import { HermesCommand } from '../../src/cli/hermes-command.ts';
 import { Flags } from '../../src/cli/oclif.ts';
 
 export default class MaelstromDocCommand extends HermesCommand {
-  static override summary = 'write down the protocol and the workloads, for whoever writes a node';
+  static override summary = 'write reference pages for the protocol and the workloads';
   static override description =
-    'Writes protocol.md and workloads.md: every request with its answer, errors, services, and what makes a test invalid.';
+    'Writes protocol.md and workloads.md, which describe every request and response, the errors, the services, and what makes a test invalid.';
   static override examples = [
     '<%= config.bin %> maelstrom doc',
     '<%= config.bin %> maelstrom doc --folder notes',
   ];
   static override flags = {
-    folder: Flags.string({ summary: 'where to write them', default: 'doc' }),
+    folder: Flags.string({ summary: 'output directory', default: 'doc' }),
   };
 
   async run(): Promise<object> {

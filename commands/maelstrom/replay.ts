@@ -1,19 +1,21 @@
-/** `hermes maelstrom replay`: the recorded messages of a test in their order, to nodes as they are now. */
+/** `hermes maelstrom replay` delivers the recorded messages of a test, in order, to the current node program. */
 import { HermesCommand } from '../../src/cli/hermes-command.ts';
 import { Args, Flags } from '../../src/cli/oclif.ts';
 
 export default class MaelstromReplayCommand extends HermesCommand {
-  static override summary = 'give nodes the recorded messages of a test again, in their order';
+  static override summary = 'replay the recorded messages of a test in their original order';
   static override description =
-    'Names the first answer that is not the recorded one, and judges what clients are told now. Each message arrives after the same messages as then; what a node sends besides, such as a retry, is held back. Whether a mended program passes is for a new test to say: hermes maelstrom test --seed SEED.';
+    'Reports the first response that differs from the recording and checks the new history. Messages are delivered in the recorded order; additional messages, such as retries, are withheld. To confirm a fix, run a new test with hermes maelstrom test --seed SEED.';
   static override examples = [
     '<%= config.bin %> maelstrom replay',
-    '<%= config.bin %> maelstrom replay store/broadcast/latest --bin ./mended',
+    '<%= config.bin %> maelstrom replay store/broadcast/latest --bin ./fixed',
   ];
-  static override args = { test: Args.string({ description: 'which test; default: the latest' }) };
+  static override args = {
+    test: Args.string({ description: 'test directory or index (default: the latest)' }),
+  };
   static override flags = {
-    bin: Flags.string({ summary: 'another program than the recorded one' }),
-    store: Flags.string({ summary: 'folder of the recorded tests', default: 'store' }),
+    bin: Flags.string({ summary: 'node program to run instead of the recorded one' }),
+    store: Flags.string({ summary: 'directory of recorded tests', default: 'store' }),
   };
 
   async run(): Promise<object> {
@@ -33,7 +35,7 @@ export default class MaelstromReplayCommand extends HermesCommand {
       const { valid, problems, answers, different, first, missing, surplus, crashed } = replayed;
       this.log(maelstrom.replayText(replayed));
       const [problem] = problems;
-      if (problem !== undefined) this.log(`\nStill wrong: ${problem.why}`);
+      if (problem !== undefined) this.log(`\nStill invalid: ${problem.why}`);
       this.log(`\n${maelstrom.closingLine(valid)}`);
       this.exitWith(signals.interrupt.aborted && valid === true ? 'unknown' : valid);
       if (crashed.length > 0) process.exitCode = 255;

@@ -1,4 +1,4 @@
-/** `hermes maelstrom serve`: recorded tests in a browser. */
+/** `hermes maelstrom serve` shows recorded tests in a browser. */
 import { once } from 'node:events';
 import { HermesCommand } from '../../src/cli/hermes-command.ts';
 import { Flags } from '../../src/cli/oclif.ts';
@@ -6,15 +6,15 @@ import { Flags } from '../../src/cli/oclif.ts';
 export default class MaelstromServeCommand extends HermesCommand {
   static override summary = 'show recorded tests in a browser';
   static override description =
-    'Lists the tests of a store, with their results, messages and logs, as hermes serve does. Others on the network see them only with --host. Ctrl-C ends it.';
+    'Lists the recorded tests with their results, messages and logs, like hermes serve. Only this machine can connect unless --host is set. Press Ctrl-C to stop.';
   static override examples = [
     '<%= config.bin %> maelstrom serve',
     '<%= config.bin %> maelstrom serve --port 8081',
   ];
   static override flags = {
-    host: Flags.string({ char: 'b', summary: 'address to listen at', default: '127.0.0.1' }),
-    port: Flags.integer({ char: 'p', summary: 'port to listen at', default: 8080 }),
-    store: Flags.string({ summary: 'folder of the recorded tests', default: 'store' }),
+    host: Flags.string({ char: 'b', summary: 'address to listen on', default: '127.0.0.1' }),
+    port: Flags.integer({ char: 'p', summary: 'port to listen on', default: 8080 }),
+    store: Flags.string({ summary: 'directory of recorded tests', default: 'store' }),
   };
 
   async run(): Promise<object> {
@@ -29,7 +29,7 @@ export default class MaelstromServeCommand extends HermesCommand {
       server.closeAllConnections();
     };
     process.once('SIGINT', stop).once('SIGTERM', stop);
-    this.note(`${url}   Ctrl-C ends it`);
+    this.note(`${url}   Press Ctrl-C to stop.`);
     await once(server, 'close');
     return { host: flags.host, port: flags.port };
   }

@@ -1,29 +1,31 @@
-/** `hermes maelstrom shrink`: the fewest requests and faults with which nodes still answer wrongly. */
+/** `hermes maelstrom shrink` minimizes the requests and faults of a failing test. */
 import { HermesCommand } from '../../src/cli/hermes-command.ts';
 import { Args, Flags } from '../../src/cli/oclif.ts';
 
 export default class MaelstromShrinkCommand extends HermesCommand {
   static override summary = 'find the fewest requests and faults with which a test still fails';
   static override description =
-    'Runs the nodes again and again, each time with fewer requests and faults, as long as the same thing goes wrong. The smallest test lies in the folder "shrunk" of the recorded one, with its messages. Ctrl-C keeps the smallest so far.';
+    'Reruns the test with fewer requests and faults for as long as it fails in the same way. The smallest failing test and its messages are saved in the "shrunk" subdirectory of the recorded test. Ctrl-C stops and keeps the smallest test so far.';
   static override examples = [
     '<%= config.bin %> maelstrom shrink',
     '<%= config.bin %> maelstrom shrink store/kafka/latest --time-limit 300',
   ];
-  static override args = { test: Args.string({ description: 'which test; default: the latest' }) };
+  static override args = {
+    test: Args.string({ description: 'test directory or index (default: the latest)' }),
+  };
   static override flags = {
-    bin: Flags.string({ summary: 'another program than the recorded one' }),
+    bin: Flags.string({ summary: 'node program to run instead of the recorded one' }),
     tries: Flags.integer({
-      summary: 'runs of fewer requests, of which more than half must fail',
+      summary: 'runs per candidate, more than half of which must fail',
       default: 3,
       min: 1,
     }),
     'time-limit': Flags.integer({
-      summary: 'seconds after which the smallest so far is good enough',
+      summary: 'stop after this many seconds and keep the smallest test so far',
       default: 120,
       min: 1,
     }),
-    store: Flags.string({ summary: 'folder of the recorded tests', default: 'store' }),
+    store: Flags.string({ summary: 'directory of recorded tests', default: 'store' }),
   };
 
   async run(): Promise<object> {
@@ -32,7 +34,7 @@ export default class MaelstromShrinkCommand extends HermesCommand {
     const { listenToSignals } = await import('../../src/cli/fuzz/signals.ts');
     const stored = maelstrom.readTest(maelstrom.findTest(args.test ?? '-1', flags.store));
     const { problems } = await maelstrom.analyze(stored);
-    using signals = listenToSignals(() => this.note('Finishing: the smallest so far is kept.'));
+    using signals = listenToSignals(() => this.note('Stopping; the smallest test so far is kept.'));
     const { bin, tries, 'time-limit': timeLimitS } = flags;
     const shrunk = await maelstrom.shrinkTest(
       stored,
@@ -40,7 +42,9 @@ export default class MaelstromShrinkCommand extends HermesCommand {
       { signal: signals.interrupt, abort: signals.abort, note: (line) => this.note(line) },
     );
     if (shrunk === undefined) {
-      this.log('The test did not fail again: it may depend on time or chance. Try more --tries.');
+      this.log(
+        'The failure did not reproduce; it may depend on timing or randomness. Try a higher --tries.',
+      );
       this.exitWith('unknown');
       return { folder: stored.folder, smallest: null };
     }
@@ -50,7 +54,7 @@ export default class MaelstromShrinkCommand extends HermesCommand {
     await writePictures(folder, stored.test, smallest);
     this.log(await maelstrom.endText(smallest, { folder }));
     this.log(`From  ${maelstrom.sizeText(before)}\nto    ${maelstrom.sizeText(plan)}`);
-    this.log(`Shows in ${shows.failures} of ${shows.runs} runs.`);
+    this.log(`Reproduced in ${shows.failures} of ${shows.runs} runs.`);
     return { folder, plan, shows };
   }
 }

@@ -1,4 +1,4 @@
-/** `hermes maelstrom test`: a node program under Maelstrom's workloads, judged as Maelstrom does. */
+/** `hermes maelstrom test` runs a Maelstrom workload against a node program and applies Maelstrom's verdict rules. */
 import type { TestResult } from '../../src/maelstrom/run-test.ts';
 import { HermesCommand } from '../../src/cli/hermes-command.ts';
 import { TEST_FLAGS } from '../../src/cli/maelstrom/test-flags.ts';
@@ -19,7 +19,7 @@ const WORKLOADS = [
 export default class MaelstromTestCommand extends HermesCommand {
   static override summary = "test a node that speaks Maelstrom's protocol";
   static override description =
-    "Takes the flags of Maelstrom's own test command; words that are no flags go to the node as its arguments. Ends with 0 when all is well, 1 when the node gave wrong answers, 2 when that could not be told, 254 for a wrong call, 255 when a node crashed. What happened is in store/latest.";
+    "Accepts the flags of Maelstrom's test command and passes all other arguments to the node. Exits with 0 if the test is valid, 1 if it is invalid, 2 if the verdict is unknown, 254 on a usage error, and 255 if a node crashed. The results are saved in store/latest.";
   static override examples = [
     '<%= config.bin %> maelstrom test -w echo --bin ./echo --node-count 1 --time-limit 10',
     '<%= config.bin %> maelstrom test -w broadcast --bin ./node --node-count 5 --time-limit 20 --rate 10 --nemesis partition',
@@ -30,14 +30,14 @@ export default class MaelstromTestCommand extends HermesCommand {
   static override flags = {
     workload: Flags.option({
       char: 'w',
-      summary: 'what clients ask for',
+      summary: 'workload to run',
       options: WORKLOADS,
       default: 'lin-kv',
     })(),
-    bin: Flags.string({ summary: 'the program that runs a node', required: true }),
+    bin: Flags.string({ summary: 'node program to test', required: true }),
     challenge: Flags.string({
       summary:
-        "flags and limits of one of Fly.io's public challenges: 1, 2, 3a to 3e, 4, 5a to 5c, 6a to 6c",
+        'use the flags and limits of a Fly.io challenge: 1, 2, 3a to 3e, 4, 5a to 5c, 6a to 6c',
     }),
     ...TEST_FLAGS,
   };
@@ -56,7 +56,7 @@ export default class MaelstromTestCommand extends HermesCommand {
         const { folder, valid, document } = result;
         const quick = flags['quick-recovery'] || session.interrupted;
         const facts = { ...result, quick, options: test };
-        const again = `The same requests, delays and cuts again: --seed ${test.seed}`;
+        const again = `To repeat the same requests, delays and partitions: --seed ${test.seed}`;
         this.log(await maelstrom.endText(result, { folder, facts, again }));
         if (challenge !== undefined)
           this.log(
@@ -72,7 +72,7 @@ export default class MaelstromTestCommand extends HermesCommand {
     });
   }
 
-  /** What was typed wins over what the challenge says. */
+  /** Parses the command line. Explicit flags override those of the challenge. */
   async #typed() {
     const { challengeNamed, flagsBeside } = await import('../../src/maelstrom/command.ts');
     const { lastOfEach } = await import('../../src/cli/maelstrom/last-flags.ts');

@@ -1,4 +1,4 @@
-/** The chat room loses nothing while a minority is away, nor when all were. */
+/** Checks that the chat room loses no messages when a minority fails or when all replicas restart. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -21,7 +21,7 @@ afterAll(async () => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-/** Ports that nobody has now. */
+/** Returns ports that are currently free. */
 async function freePorts(count: number): Promise<number[]> {
   const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'));
   await Promise.all(servers.map((server) => new Promise((done) => server.once('listening', done))));
@@ -36,7 +36,7 @@ interface Room {
   connect(timeoutMs?: number): Connection<Message, number, number, readonly Message[]>;
 }
 
-/** Three replicas, none of them started. `logs`: where they keep their logs; absent: in files. */
+/** Prepares three replicas without starting them. They store their logs in files unless `logs` is given. */
 async function threeReplicas(
   protocol: 'raft' | 'paxos' | 'zab',
   logs?: (id: number) => ServeOptions['storage'],
@@ -44,11 +44,11 @@ async function threeReplicas(
   const ports = await freePorts(6);
   const at = (i: number): string => `127.0.0.1:${ports[i]}`;
   const replicas = { 1: at(0), 2: at(1), 3: at(2) };
-  const folder = mkdtempSync(join(dir, protocol));
+  const dir = mkdtempSync(join(dir, protocol));
   return {
     async start(id, begin = false) {
       const storage = logs?.(id);
-      const data = join(folder, String(id));
+      const data = join(dir, String(id));
       const own = { id, listen: at(2 + id), data, ...(storage !== undefined && { storage }) };
       const machine = new ChatRoom();
       running.set(id, await serve({ ...own, replicas, machine, begin, protocol }));
@@ -67,13 +67,13 @@ test.each(['raft', 'paxos', 'zab'] as const)('on %s', { timeout: 60_000 }, async
   await Promise.all([1, 2, 3].map((id) => start(id, true)));
   const room = enter();
   expect(await room.do({ from: 'Ada', text: 'hello' })).toBe(1);
-  await expect(room.do({ from: 'Ada', text: ' ' })).rejects.toThrow('nothing was said');
+  await expect(room.do({ from: 'Ada', text: ' ' })).rejects.toThrow('the message is empty');
 
   const leader = [...running].find(
     ([, replica]) => replica.status().role === 'leader',
   )?.[0] as number;
   await stop(leader);
-  // The connection may have been to the one that is gone: then nobody knows, and the question tells.
+  // If the client was connected to the stopped replica, the outcome is indeterminate; the next query resolves it.
   await room.do({ from: 'Grace', text: 'still here' }).catch(() => undefined);
   await start(leader);
   const before = await room.ask(0);
@@ -88,7 +88,7 @@ test.each(['raft', 'paxos', 'zab'] as const)('on %s', { timeout: 60_000 }, async
 });
 
 test(
-  'a replica that kept its log in memory stays silent once it was stopped',
+  'a replica with an in-memory log does not participate after a restart',
   { timeout: 60_000 },
   async () => {
     const { start, stop, connect: enter } = await threeReplicas('raft', () => 'memory');
@@ -97,25 +97,25 @@ test(
     expect(await room.do({ from: 'Ada', text: 'hello' })).toBe(1);
 
     await stop(1);
-    // It may have promised something: as if it were new it may not begin, and as an old one it says nothing.
+    // It may have made promises that it has now lost, so it can neither bootstrap again nor vote.
     await expect(start(1, true)).rejects.toThrow('is not empty');
     await start(1);
     expect(running.get(1)?.status().state).toBe('lost');
     expect(await room.ask(0)).toHaveLength(1);
 
-    // With a second one gone there is no majority, and nobody makes one up.
+    // With a second replica stopped there is no quorum.
     await stop(2);
     await start(2);
-    const hasty = enter(2000);
-    await expect(hasty.ask(0)).rejects.toThrow(/time|lead|majority|serv/i);
-    hasty.close();
+    const impatient = enter(2000);
+    await expect(impatient.ask(0)).rejects.toThrow(/time|lead|majority|serv/i);
+    impatient.close();
     room.close();
     for (const id of [1, 2, 3]) await stop(id);
   },
 );
 
-/** One that somebody brought: it outlasts the replica, though not this process. */
-function ownLog(): ReplicaLog {
+/** Returns a custom log that survives a replica restart within this process. */
+function customLog(): ReplicaLog {
   let records: readonly Uint8Array[] = [];
   return {
     read: async () => ({ records }),
@@ -125,8 +125,8 @@ function ownLog(): ReplicaLog {
   };
 }
 
-test('a log that somebody brings is enough to come back', { timeout: 60_000 }, async () => {
-  const logs = new Map([1, 2, 3].map((id) => [id, ownLog()]));
+test('a replica recovers from a custom log', { timeout: 60_000 }, async () => {
+  const logs = new Map([1, 2, 3].map((id) => [id, customLog()]));
   const { start, stop, connect: enter } = await threeReplicas('raft', (id) => logs.get(id));
   await Promise.all([1, 2, 3].map((id) => start(id, true)));
   const room = enter();

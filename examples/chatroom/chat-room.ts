@@ -1,4 +1,4 @@
-/** A chat room, as plain as a class can be: hermes replicates it. */
+/** A chat room written as a plain class, which hermes replicates. */
 import type { StateMachine } from '../../src/api.ts';
 
 export interface Message {
@@ -7,24 +7,24 @@ export interface Message {
 }
 
 export class ChatRoom implements StateMachine<Message, number, number, readonly Message[]> {
-  #said: Message[] = [];
+  #messages: Message[] = [];
 
-  /** Answers how many messages there are now. */
+  /** Appends a message and returns the new message count. */
   apply(message: Message): number {
-    if (message.text.trim() === '') throw new Error('nothing was said');
-    return this.#said.push(message);
+    if (message.text.trim() === '') throw new Error('the message is empty');
+    return this.#messages.push(message);
   }
 
-  /** What was said after the first `seen` messages. */
+  /** Returns the messages after the first `seen`. */
   query(seen: number): readonly Message[] {
-    return this.#said.slice(seen);
+    return this.#messages.slice(seen);
   }
 
   snapshot(): unknown {
-    return this.#said;
+    return this.#messages;
   }
 
   restore(state: unknown): void {
-    this.#said = state as Message[];
+    this.#messages = state as Message[];
   }
 }

@@ -1,4 +1,7 @@
-/** `npx node server.ts 1 --begin`: replica 1 of three, on this machine. Leave --begin out after the first start. */
+/**
+ * A chat server: `npx node server.ts 1 --begin` starts replica 1 of 3 on this machine. Pass --begin only on the first
+ * start.
+ */
 import { serve } from '../../src/api.ts';
 import { ChatRoom } from './chat-room.ts';
 

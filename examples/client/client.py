@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """
-A client in another language: hermes starts one for each of its clients, and asks it in Maelstrom's protocol.
-This one drives etcd over its JSON gateway, with nothing but Python's standard library.
+A client written in another language. hermes starts one process per client and sends it requests in
+Maelstrom's protocol. This one talks to etcd's JSON gateway, using only the Python standard library.
 
     hermes fuzz --target etcd --client examples/client/client.py --workload rmw
 """
@@ -11,8 +11,8 @@ HOST, PORT = os.environ["HERMES_ADDRESS"].rsplit(":", 1)
 KEY_DOES_NOT_EXIST, PRECONDITION_FAILED, TEMPORARILY_UNAVAILABLE, CRASH = 20, 22, 11, 13
 
 
-class Refused(Exception):
-    """The answer is an error: what is asked for has not been done, unless the code is CRASH."""
+class RequestError(Exception):
+    """An error response. CRASH is indeterminate; any other code means that the request had no effect."""
 
 
 def b64(value):
@@ -24,22 +24,22 @@ def call(method, body):
     try:
         connection.connect()
     except OSError as error:
-        raise Refused(TEMPORARILY_UNAVAILABLE, str(error))
+        raise RequestError(TEMPORARILY_UNAVAILABLE, str(error))
     try:
         connection.request("POST", "/v3/kv/" + method, json.dumps(body))
-        answer = connection.getresponse()
-        said = json.load(answer)
+        response = connection.getresponse()
+        result = json.load(response)
     except (OSError, ValueError, http.client.HTTPException) as error:
-        raise Refused(CRASH, str(error))
-    if answer.status != 200:
-        raise Refused(CRASH, said.get("error", ""))
-    return said
+        raise RequestError(CRASH, str(error))
+    if response.status != 200:
+        raise RequestError(CRASH, result.get("error", ""))
+    return result
 
 
 def read(key):
     found = call("range", {"key": key}).get("kvs")
     if not found:
-        raise Refused(KEY_DOES_NOT_EXIST, "")
+        raise RequestError(KEY_DOES_NOT_EXIST, "")
     return json.loads(base64.b64decode(found[0]["value"]))
 
 
@@ -49,10 +49,10 @@ def compare_and_set(key, old, new):
         is_old = {"key": key, "target": "CREATE", "create_revision": 0}
     put = {"request_put": {"key": key, "value": b64(new)}}
     if not call("txn", {"compare": [is_old], "success": [put]}).get("succeeded"):
-        raise Refused(PRECONDITION_FAILED, "")
+        raise RequestError(PRECONDITION_FAILED, "")
 
 
-def answer(body):
+def handle(body):
     if body["type"] == "init":
         return {"type": "init_ok"}
     key = b64([os.environ["HERMES_RUN"], body["key"]])
@@ -68,8 +68,8 @@ def answer(body):
 for line in sys.stdin:
     message = json.loads(line)
     try:
-        said = answer(message["body"])
-    except Refused as error:
-        said = {"type": "error", "code": error.args[0], "text": error.args[1]}
-    said["in_reply_to"] = message["body"]["msg_id"]
-    print(json.dumps({"src": message["dest"], "dest": message["src"], "body": said}), flush=True)
+        reply = handle(message["body"])
+    except RequestError as error:
+        reply = {"type": "error", "code": error.args[0], "text": error.args[1]}
+    reply["in_reply_to"] = message["body"]["msg_id"]
+    print(json.dumps({"src": message["dest"], "dest": message["src"], "body": reply}), flush=True)

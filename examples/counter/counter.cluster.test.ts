@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { type Ended, hermes, pathOf } from '../hermes.case.ts';
+import { type Ended, hermes, examplePath } from '../hermes.case.ts';
 
-const ON_COUNTER = ['fuzz', '--system', pathOf('target.ts', import.meta.url)];
+const ON_COUNTER = ['fuzz', '--system', examplePath('target.ts', import.meta.url)];
 
 const fuzz = (env: Readonly<Record<string, string>>): Promise<Ended> =>
   hermes([...ON_COUNTER, ...'--nemesis none --nodes 3 --ops 600 --seed 1'.split(' ')], env);
 
-test('hermes fuzz finds the race: two adds were answered with the same sum', async () => {
+test('hermes fuzz detects the race, in which two increments return the same value', async () => {
   const { code, document } = await fuzz({});
   expect(code).toBe(1);
   expect(document.valid).toBe(false);
@@ -16,7 +16,7 @@ test('hermes fuzz finds the race: two adds were answered with the same sum', asy
   });
 });
 
-test('and finds nothing once the increments take turns', async () => {
+test('hermes fuzz finds no anomaly when increments are serialized', async () => {
   const { code, document } = await fuzz({ COUNTER_FIXED: '1' });
   expect(code).toBe(0);
   expect(document.valid).toBe(true);

@@ -1,6 +1,6 @@
 /**
- * The same race, found by a test of one's own: no cluster, no command, just `record()` around the calls
- * and `checkLinearizable` on what was recorded.
+ * Detects the same race in an ordinary unit test, without a cluster: wrap each call in `record()` and pass the history
+ * to `checkLinearizable`.
  */
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -11,8 +11,8 @@ import { counter } from './server.ts';
 const CLIENTS = 4;
 const ROUNDS = 25;
 
-/** Clients that add to one counter and read it, all at the same time. */
-async function useCounter(options: { readonly fixed: boolean }): Promise<History> {
+/** Runs concurrent clients that increment and read one counter. */
+async function runClients(options: { readonly fixed: boolean }): Promise<History> {
   const server = createServer(counter(options));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/visits`;
@@ -31,13 +31,13 @@ async function useCounter(options: { readonly fixed: boolean }): Promise<History
   return history;
 }
 
-test('increments that wait between reading and writing lose each other', async () => {
-  const verdict = checkLinearizable(await useCounter({ fixed: false }), 'counter');
+test('unsynchronized increments lose updates', async () => {
+  const verdict = checkLinearizable(await runClients({ fixed: false }), 'counter');
   expect(verdict.valid).toBe(false);
   expect(explain(verdict)).toContain('lost');
 });
 
-test('increments that take turns are linearizable', async () => {
-  const verdict = checkLinearizable(await useCounter({ fixed: true }), 'counter');
+test('serialized increments are linearizable', async () => {
+  const verdict = checkLinearizable(await runClients({ fixed: true }), 'counter');
   expect(verdict.valid, explain(verdict)).toBe(true);
 });

@@ -1,11 +1,11 @@
 /**
- * The counter server as a system under test: how a node is started, when it is ready, and what an
- * operation is over HTTP. `hermes fuzz --target examples/counter/target.ts` does the rest.
+ * A target for the counter server. It defines how to start a node, how to tell that it is ready, and how to send an
+ * operation over HTTP. Run it with `hermes fuzz --target examples/counter/target.ts`.
  */
 import { fileURLToPath } from 'node:url';
 import { Definite, type Client, type NodeInfo, type Op, type Target } from '../../src/api.ts';
 
-/** The node that holds the counters. */
+/** The node that stores the counters. */
 const STORE = 'n1';
 
 const counter: Target = {
@@ -17,13 +17,13 @@ const counter: Target = {
     const store = peers.find(({ name }) => name === STORE);
     const role = store === undefined ? [] : ['--store', `http://${store.host}:${store.port}`];
     const fixed = process.env['COUNTER_FIXED'] === undefined ? [] : ['--fixed'];
-    const doors = [`${listen.host}:${listen.port}`, `${listen.host}:${listen.peerPort}`];
-    return { command: process.execPath, args: [server, ...role, ...fixed, ...doors] };
+    const addresses = [`${listen.host}:${listen.port}`, `${listen.host}:${listen.peerPort}`];
+    return { command: process.execPath, args: [server, ...role, ...fixed, ...addresses] };
   },
 
   async ready(node, signal) {
-    const answer = await fetch(`${origin(node)}/ready`, { signal });
-    if (!answer.ok) throw new Error(await answer.text());
+    const response = await fetch(`${origin(node)}/ready`, { signal });
+    if (!response.ok) throw new Error(await response.text());
   },
 
   async connect(node): Promise<Client> {
@@ -31,16 +31,19 @@ const counter: Target = {
   },
 };
 
-/** A read's value, or an add's sum. What goes wrong underway may have happened: it is thrown as it is. */
+/**
+ * Returns the counter's value after a read or an add. A refused connection is a definite failure. Any other error is
+ * rethrown and recorded as indeterminate, because the request may have taken effect.
+ */
 async function invoke(node: NodeInfo, op: Op, signal: AbortSignal): Promise<number> {
   const url = `${origin(node)}/${node.run}-${op.key}`;
   const method = op.f === 'add' ? 'POST' : 'GET';
-  const answer = await fetch(url, { method, signal }).catch((error: Error) => {
+  const response = await fetch(url, { method, signal }).catch((error: Error) => {
     if ((error.cause as NodeJS.ErrnoException | undefined)?.code !== 'ECONNREFUSED') throw error;
     throw new Definite('connection refused');
   });
-  if (!answer.ok) throw new Error(await answer.text());
-  return Number(await answer.text());
+  if (!response.ok) throw new Error(await response.text());
+  return Number(await response.text());
 }
 
 function origin({ host, port }: NodeInfo): string {

@@ -1,7 +1,7 @@
 /**
- * A ledger: lists of entries, appended and read in transactions. Each works on a snapshot, and is
- * refused if somebody else has appended to a list that it appends to. That is snapshot isolation, and
- * not enough: what a transaction only read may have changed meanwhile. With `watchReads` it may not.
+ * A ledger of append-only lists with transactions. Each transaction runs on a snapshot and aborts if another
+ * transaction has since appended to a list that it appends to. That gives snapshot isolation, which allows write skew.
+ * With `watchReads`, a transaction also aborts if a list that it read has changed, which makes the ledger serializable.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -17,22 +17,23 @@ export class Ledger {
     this.#watchReads = watchReads;
   }
 
-  /** The steps with what was read; undefined: refused, nothing happened. */
+  /** Returns the steps with their read results, or undefined if the transaction aborted. */
   async transact(steps: readonly Step[]): Promise<readonly Step[] | undefined> {
     const snapshot = new Map(this.#lists);
-    const own = new Map(this.#lists);
+    const working = new Map(this.#lists);
     const watched = new Set<number>();
-    const done: Step[] = [];
+    const results: Step[] = [];
     for (const step of steps) {
       const [f, list, entry] = step;
-      const entries = own.get(list) ?? [];
+      const entries = working.get(list) ?? [];
       if (f === 'append' || this.#watchReads) watched.add(list);
-      if (f === 'append') own.set(list, [...entries, entry]);
-      done.push(f === 'append' ? step : ['r', list, entries]);
+      if (f === 'append') working.set(list, [...entries, entry]);
+      results.push(f === 'append' ? step : ['r', list, entries]);
       await sleep(1);
     }
     if ([...watched].some((list) => this.#lists.get(list) !== snapshot.get(list))) return undefined;
-    for (const [f, list] of steps) if (f === 'append') this.#lists.set(list, own.get(list) ?? []);
-    return done;
+    for (const [f, list] of steps)
+      if (f === 'append') this.#lists.set(list, working.get(list) ?? []);
+    return results;
   }
 }

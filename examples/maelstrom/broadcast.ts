@@ -1,15 +1,17 @@
 #!/usr/bin/env node
-/** `-w broadcast` and `-w g-set`. Mistake: `no-retry` (what a partition swallows is not sent again). */
-import { serve, tellAll } from './node.ts';
+/**
+ * A node for `-w broadcast` and `-w g-set`. Injectable bug: `no-retry` does not resend messages lost in a partition.
+ */
+import { serve, sendToPeers } from './node.ts';
 
-const known = new Set<unknown>();
-/** Where answers to reads carry the elements: the two workloads have different words for them. */
+const elements = new Set<unknown>();
+/** The field of a read response that holds the elements. Its name differs between the two workloads. */
 let field = 'value';
 
-/** From a client: the others hear of it. */
+/** Stores an element received from a client and sends it to the other nodes. */
 function add(element: unknown): object {
-  known.add(element);
-  tellAll({ type: 'learn', element });
+  elements.add(element);
+  sendToPeers({ type: 'learn', element });
   return {};
 }
 
@@ -21,8 +23,8 @@ serve({
   broadcast: ({ message }) => add(message),
   add: ({ element }) => add(element),
   learn({ element }) {
-    known.add(element);
+    elements.add(element);
     return {};
   },
-  read: () => ({ [field]: [...known] }),
+  read: () => ({ [field]: [...elements] }),
 });

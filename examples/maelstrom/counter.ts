@@ -1,30 +1,31 @@
 #!/usr/bin/env node
 /**
- * `-w g-counter` and `-w pn-counter`: each node counts what it was told itself, and everybody knows the latest count
- * of everybody. Mistake: `no-retry`.
+ * A node for `-w g-counter` and `-w pn-counter`. Each node sums the additions that it receives from clients and
+ * broadcasts that sum; a read adds up the latest sum of every node. Injectable bug: `no-retry` does not resend lost
+ * messages.
  */
-import { node, serve, tellAll } from './node.ts';
+import { node, serve, sendToPeers } from './node.ts';
 
 interface Count {
   readonly sum: number;
-  /** How many additions are in it: a later count has more. */
+  /** The number of additions in the sum, which serves as its version. */
   readonly additions: number;
 }
 const counts = new Map<string, Count>();
-const none: Count = { sum: 0, additions: 0 };
+const zero: Count = { sum: 0, additions: 0 };
 
 serve({
   add({ delta }) {
-    const { sum, additions } = counts.get(node.id) ?? none;
+    const { sum, additions } = counts.get(node.id) ?? zero;
     const count = { sum: sum + (delta as number), additions: additions + 1 };
     counts.set(node.id, count);
-    tellAll({ type: 'count', of: node.id, count });
+    sendToPeers({ type: 'count', of: node.id, count });
     return {};
   },
   count({ of, count }) {
-    const known = counts.get(of as string) ?? none;
-    const told = count as Count;
-    if (told.additions > known.additions) counts.set(of as string, told);
+    const known = counts.get(of as string) ?? zero;
+    const received = count as Count;
+    if (received.additions > known.additions) counts.set(of as string, received);
     return {};
   },
   read: () => ({ value: [...counts.values()].reduce((total, { sum }) => total + sum, 0) }),

@@ -1,30 +1,33 @@
 #!/usr/bin/env node
-/** `-w kafka`: each log is one value of lin-kv. Mistake: `no-compare` (two sends at a time, and one is lost). */
-import { change, readOr, serve } from './node.ts';
+/**
+ * A node for `-w kafka` that stores each log as one value in lin-kv. Injectable bug: `no-compare` writes without
+ * compare-and-set, so concurrent sends can be lost.
+ */
+import { update, readOr, serve } from './node.ts';
 
 type Offsets = Record<string, number>;
 
-/** Messages that one poll shows of each log at most. */
-const MOST = 20;
+/** The maximum number of messages that a poll returns per log. */
+const MAX_POLL = 20;
 
 serve({
   async send({ key, msg }) {
     let offset = 0;
-    await change<unknown[]>(`log ${key as string}`, [], (log) => {
+    await update<unknown[]>(`log ${key as string}`, [], (log) => {
       offset = log.length;
       return [...log, msg];
     });
     return { offset };
   },
   async poll({ offsets }) {
-    const shown = Object.entries(offsets as Offsets).map(async ([key, from]) => {
+    const batches = Object.entries(offsets as Offsets).map(async ([key, from]) => {
       const log = await readOr<unknown[]>(`log ${key}`, []);
-      return [key, log.slice(from, from + MOST).map((msg, i) => [from + i, msg])];
+      return [key, log.slice(from, from + MAX_POLL).map((msg, i) => [from + i, msg])];
     });
-    return { msgs: Object.fromEntries(await Promise.all(shown)) as object };
+    return { msgs: Object.fromEntries(await Promise.all(batches)) as object };
   },
   async commit_offsets({ offsets }) {
-    await change<Offsets>('committed', {}, (committed) => {
+    await update<Offsets>('committed', {}, (committed) => {
       for (const [key, offset] of Object.entries(offsets as Offsets))
         committed[key] = Math.max(committed[key] ?? 0, offset);
       return committed;

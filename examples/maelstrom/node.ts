@@ -1,7 +1,7 @@
 /**
- * What every node needs, in one file and without a library: it reads messages from stdin, answers them, and asks
- * other nodes and services. Each program beside this file serves one of Maelstrom's workloads. The first word
- * behind `--` plants the mistake that the program names, to see how it is found:
+ * A minimal Maelstrom node library without dependencies. It reads messages from stdin, dispatches requests to handlers,
+ * and sends RPCs to other nodes and services. Each program in this directory implements one or two workloads. To see
+ * how a bug is detected, inject one by passing its name after `--`:
  *
  *     hermes maelstrom test -w broadcast --bin ./broadcast.ts --nemesis partition -- no-retry
  */
@@ -11,12 +11,12 @@ export interface Body {
   readonly type: string;
   readonly [field: string]: unknown;
 }
-/** The fields of an answer, which need not be there at once. */
-type Answer = object | Promise<object>;
-/** By the type of a request: what is answered. A thrown `NodeError` is an answer too. */
-export type Handlers = Readonly<Record<string, (body: Body, src: string) => Answer>>;
+/** The fields of a response, or a promise of them. */
+type Reply = object | Promise<object>;
+/** The handler for each request type. A thrown `NodeError` becomes an error response. */
+export type Handlers = Readonly<Record<string, (body: Body, src: string) => Reply>>;
 
-/** Codes of the protocol: 20 key does not exist, 22 precondition failed, 0 nobody knows what happened. */
+/** An error with a Maelstrom error code, such as 0 (timeout), 20 (key does not exist) or 22 (precondition failed). */
 export class NodeError extends Error {
   readonly code: number;
   constructor(code: number, text: string) {
@@ -25,53 +25,54 @@ export class NodeError extends Error {
   }
 }
 
-export const mistake = process.argv[2] ?? 'none';
-export const node = { id: '', others: [] as readonly string[] };
+export const bug = process.argv[2] ?? 'none';
+export const node = { id: '', peers: [] as readonly string[] };
 
-const waiting = new Map<unknown, (answer: Body) => void>();
-let last = 0;
+const pending = new Map<unknown, (response: Body) => void>();
+let lastId = 0;
 
 function send(dest: string, body: Body): void {
   process.stdout.write(`${JSON.stringify({ src: node.id, dest, body })}\n`);
 }
 
-/** Undefined: no answer within that time. */
-export function ask(dest: string, body: Body, patienceMs = 1000): Promise<Body | undefined> {
-  const id = ++last;
+/** Sends a request and resolves with the response, or with undefined on timeout. */
+export function rpc(dest: string, body: Body, timeoutMs = 1000): Promise<Body | undefined> {
+  const id = ++lastId;
   return new Promise((resolve) => {
-    const end = (answer?: Body): void => {
+    const end = (response?: Body): void => {
       clearTimeout(timer);
-      waiting.delete(id);
-      resolve(answer);
+      pending.delete(id);
+      resolve(response);
     };
-    const timer = setTimeout(end, patienceMs);
-    waiting.set(id, end);
+    const timer = setTimeout(end, timeoutMs);
+    pending.set(id, end);
     send(dest, { ...body, msg_id: id });
   });
 }
 
-/** Asks the service that keeps linearizable registers; its errors are thrown. */
+/** Sends a request to the linearizable key-value service. Throws a `NodeError` on an error response or a timeout. */
 export async function linKv(body: Body): Promise<Body> {
-  const answer = await ask('lin-kv', body);
-  if (answer === undefined) throw new NodeError(0, 'lin-kv does not answer');
-  if (answer.type === 'error') throw new NodeError(Number(answer['code']), String(answer['text']));
-  return answer;
+  const response = await rpc('lin-kv', body);
+  if (response === undefined) throw new NodeError(0, 'lin-kv timed out');
+  if (response.type === 'error')
+    throw new NodeError(Number(response['code']), String(response['text']));
+  return response;
 }
 
-export async function readOr<T>(key: string, absent: T): Promise<T> {
+export async function readOr<T>(key: string, fallback: T): Promise<T> {
   try {
     return (await linKv({ type: 'read', key }))['value'] as T;
   } catch (error) {
-    if ((error as NodeError).code === 20) return absent;
+    if ((error as NodeError).code === 20) return fallback;
     throw error;
   }
 }
 
-/** Reads a value and writes what follows from it; once more if somebody else was faster. */
-export async function change<T>(key: string, absent: T, next: (value: T) => T): Promise<void> {
-  const from = await readOr(key, absent);
+/** Updates a value with compare-and-set, retrying if another node changed it first. */
+export async function update<T>(key: string, fallback: T, next: (value: T) => T): Promise<void> {
+  const from = await readOr(key, fallback);
   const to = next(structuredClone(from));
-  if (mistake === 'no-compare') {
+  if (bug === 'no-compare') {
     await linKv({ type: 'write', key, value: to });
     return;
   }
@@ -79,41 +80,41 @@ export async function change<T>(key: string, absent: T, next: (value: T) => T): 
     await linKv({ type: 'cas', key, from, to, create_if_not_exists: true });
   } catch (error) {
     if ((error as NodeError).code !== 22) throw error;
-    await change(key, absent, next);
+    await update(key, fallback, next);
   }
 }
 
-/** Tells all other nodes, each again and again until it has answered. */
-export function tellAll(body: Body): void {
-  const tell = async (dest: string): Promise<void> => {
-    const answer = await ask(dest, body, 300);
-    if (answer === undefined && mistake !== 'no-retry') await tell(dest);
+/** Sends a message to every other node, retrying until each one acknowledges it. */
+export function sendToPeers(body: Body): void {
+  const deliver = async (dest: string): Promise<void> => {
+    const response = await rpc(dest, body, 300);
+    if (response === undefined && bug !== 'no-retry') await deliver(dest);
   };
-  for (const dest of node.others) void tell(dest);
+  for (const dest of node.peers) void deliver(dest);
 }
 
-/** Begins to listen. */
+/** Starts handling messages from stdin. */
 export function serve(handlers: Handlers): void {
-  const known: Handlers = {
+  const allHandlers: Handlers = {
     init({ node_id: id, node_ids: ids }) {
       node.id = String(id);
-      node.others = (ids as string[]).filter((other) => other !== id);
+      node.peers = (ids as string[]).filter((other) => other !== id);
       return {};
     },
     ...handlers,
   };
   createInterface({ input: process.stdin }).on('line', (line) => {
     const { src, body } = JSON.parse(line) as { src: string; body: Body };
-    const answered = waiting.get(body['in_reply_to']);
-    if (answered !== undefined) answered(body);
-    else if (body['in_reply_to'] === undefined) void answer(src, body);
+    const onResponse = pending.get(body['in_reply_to']);
+    if (onResponse !== undefined) onResponse(body);
+    else if (body['in_reply_to'] === undefined) void respond(src, body);
   });
 
-  async function answer(src: string, body: Body): Promise<void> {
+  async function respond(src: string, body: Body): Promise<void> {
     const reply = { in_reply_to: body['msg_id'] };
     try {
-      const handler = known[body.type];
-      if (handler === undefined) throw new NodeError(10, `${body.type} is not served here`);
+      const handler = allHandlers[body.type];
+      if (handler === undefined) throw new NodeError(10, `unsupported request type: ${body.type}`);
       send(src, { ...(await handler(body, src)), ...reply, type: `${body.type}_ok` });
     } catch (error) {
       const { message: text } = error as Error;

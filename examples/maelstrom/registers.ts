@@ -1,12 +1,15 @@
 #!/usr/bin/env node
-/** `-w lin-kv`, on the service of that name. Mistake: `own-reads` (a node answers with what it wrote last itself). */
-import { linKv, mistake, serve } from './node.ts';
+/**
+ * A node for `-w lin-kv` that forwards requests to the lin-kv service. Injectable bug: `own-reads` serves reads from
+ * the node's own last write, which may be stale.
+ */
+import { linKv, bug, serve } from './node.ts';
 
 const written = new Map<unknown, unknown>();
 
 serve({
   async read({ key }) {
-    if (mistake === 'own-reads' && written.has(key)) return { value: written.get(key) };
+    if (bug === 'own-reads' && written.has(key)) return { value: written.get(key) };
     return { value: (await linKv({ type: 'read', key }))['value'] };
   },
   async write({ key, value }) {

@@ -1,9 +1,10 @@
 #!/usr/bin/env node
 /**
- * `-w txn-list-append` and `-w txn-rw-register`: the whole database is one value of lin-kv, which a transaction
- * replaces. Mistake: `no-compare` (without a look at what came between).
+ * A node for `-w txn-list-append` and `-w txn-rw-register`. It stores the whole database as one value in lin-kv, which
+ * each transaction replaces. Injectable bug: `no-compare` writes without compare-and-set, overwriting concurrent
+ * transactions.
  */
-import { change, serve } from './node.ts';
+import { update, serve } from './node.ts';
 
 type Step = readonly [f: string, key: unknown, value: unknown];
 type Database = Record<string, unknown>;
@@ -19,11 +20,11 @@ function run(steps: readonly Step[], database: Database): Step[] {
 
 serve({
   async txn({ txn }) {
-    let done: readonly Step[] = [];
-    await change<Database>('database', {}, (database) => {
-      done = run(txn as readonly Step[], database);
+    let results: readonly Step[] = [];
+    await update<Database>('database', {}, (database) => {
+      results = run(txn as readonly Step[], database);
       return database;
     });
-    return { txn: done };
+    return { txn: results };
   },
 });

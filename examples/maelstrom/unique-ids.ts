@@ -1,6 +1,6 @@
 #!/usr/bin/env node
-/** `-w unique-ids`. Mistake: `wrong` (ids do not say which node made them). */
-import { mistake, node, serve } from './node.ts';
+/** A node for `-w unique-ids`. Injectable bug: `wrong` omits the node's name from the IDs, so they collide. */
+import { bug, node, serve } from './node.ts';
 
 let count = 0;
-serve({ generate: () => ({ id: mistake === 'wrong' ? ++count : `${node.id}-${++count}` }) });
+serve({ generate: () => ({ id: bug === 'wrong' ? ++count : `${node.id}-${++count}` }) });

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { hermes, pathOf } from '../hermes.case.ts';
+import { hermes, examplePath } from '../hermes.case.ts';
 
-test('a schedule of somebody else: the disk was felt, its end was no crash, nothing is lost', async () => {
-  const nemesis = pathOf('worn-out-disk.ts', import.meta.url);
+test('a custom nemesis injects effective disk faults without an unexpected crash or data loss', async () => {
+  const nemesis = examplePath('worn-out-disk.ts', import.meta.url);
   const { document } = await hermes([
     'fuzz',
     '--nemesis',

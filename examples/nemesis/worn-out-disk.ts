@@ -1,26 +1,26 @@
 /**
- * Faults of your own: a disk wears out. First every fsync of one node gets slower, then one of them fails,
- * which ends the node; and just then the leader of the membership is cut off, so that somebody else has to
- * notice. Repeated for as long as clients work:
+ * A custom nemesis that simulates a failing disk. First every fsync on one node slows down. Then an fsync fails, which
+ * stops the node, and at the same time the membership leader is partitioned away so that another node must detect the
+ * failure. The sequence repeats for the duration of the workload:
  *
  *     hermes fuzz --nemesis examples/nemesis/worn-out-disk.ts
  */
 import type { Fault, Nemesis } from '../../src/api.ts';
 
 const SECOND = 1e9;
-/** A node that died holds the data again well before the next one dies. */
-const EVERY = 9 * SECOND;
+/** The length of a round. It leaves a failed node enough time to recover its data before the next one fails. */
+const ROUND_NS = 9 * SECOND;
 
 const wornOutDisk: Nemesis = {
   name: 'worn-out-disk',
   schedule(random, nodes, { durationNs }) {
-    const rounds = Math.max(1, Math.floor(durationNs / EVERY));
+    const rounds = Math.max(1, Math.floor(durationNs / ROUND_NS));
     const order = random.shuffle(nodes);
     return Array.from({ length: rounds }, (_, i) =>
-      round(i * EVERY, order[i % order.length] as string),
+      round(i * ROUND_NS, order[i % order.length] as string),
     )
       .flat()
-      .filter(({ atNs, forNs }) => atNs + forNs <= Math.max(durationNs, EVERY));
+      .filter(({ atNs, forNs }) => atNs + forNs <= Math.max(durationNs, ROUND_NS));
   },
 };
 

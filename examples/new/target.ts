@@ -1,12 +1,12 @@
 /**
- * NAME: a system under test. This one is a store of a few lines, so that the file works as it stands: put your own
- * program and your own requests in its place.
+ * NAME: a system under test. The template starts a tiny HTTP store so that it runs as is. Replace the program and the
+ * requests with your own.
  *
  *     hermes fuzz --target ./NAME.ts --workload register
  */
 import type { NodeInfo, Responses, Target } from '../../src/api.ts';
 
-/** Started once for each node. Reads: GET /key; writes: PUT /key. */
+/** The server that runs on each node. It reads with GET /key and writes with PUT /key. */
 const SERVER = `
   const values = new Map();
   require('node:http').createServer(async (request, response) => {
@@ -18,20 +18,22 @@ const SERVER = `
 
 const target: Target = {
   name: 'NAME',
-  // What clients can ask of it: read, write, cas, add, append, txn, …
+  // The operations that the client supports: read, write, cas, add, append, txn, …
   operations: ['read', 'write'],
-  // It keeps its data in memory and knows no other nodes: one, and only faults that it must survive.
+  // This store is neither replicated nor durable, so it runs on one node and is never killed.
   usualNodes: 1,
   unable: { kill: 'it keeps its data in memory' },
 
-  /** How a node is started: it must listen on this address, and may keep files in `dataDir`. */
+  /**
+   * Returns the command that starts a node. The node must listen on the given address and may store files in `dataDir`.
+   */
   program: ({ listen: { host, port } }) => ({
     command: process.execPath,
     args: ['--eval', SERVER, host, String(port)],
   }),
 
-  /** Throws until the node serves. */
-  ready: async (node, signal) => void (await ask(node, 'GET', '/ready', undefined, signal)),
+  /** Throws until the node is ready to serve requests. */
+  ready: async (node, signal) => void (await send(node, 'GET', '/ready', undefined, signal)),
 
   /**
    * Opens a client for one node. The type `Responses` lists what `invoke` returns for each operation. An operation
@@ -40,15 +42,15 @@ const target: Target = {
   connect: async (node) => ({
     async invoke({ f, key, value }, signal): Promise<Responses['read' | 'write']> {
       const path = `/${node.run}-${key}`;
-      if (f === 'read') return JSON.parse(await ask(node, 'GET', path, undefined, signal));
-      await ask(node, 'PUT', path, JSON.stringify(value), signal);
+      if (f === 'read') return JSON.parse(await send(node, 'GET', path, undefined, signal));
+      await send(node, 'PUT', path, JSON.stringify(value), signal);
       return undefined;
     },
     close: async () => {},
   }),
 };
 
-async function ask(
+async function send(
   { host, port }: NodeInfo,
   method: string,
   path: string,

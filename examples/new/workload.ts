@@ -1,11 +1,11 @@
 /**
- * NAME: what the clients of a test do.
+ * NAME: a workload, which generates the operations that the clients of a test invoke.
  *
  *     hermes fuzz --workload ./NAME.ts
  */
 import type { Workload } from '../../src/api.ts';
 
-/** What the workload remembers. Plain data: a seed must give the same operations again. */
+/** The generator's state. Keep it plain data, so that the same seed produces the same operations. */
 interface State {
   readonly mix: Readonly<Record<string, number>>;
   written: number;
@@ -13,24 +13,24 @@ interface State {
 
 const workload: Workload<State> = {
   name: 'NAME',
-  // Operations that the system under test has to know.
+  // The operations that the system under test must support.
   needs: ['read', 'write', 'cas'],
-  // What is judged, and what one key is: hermes help linearizable, hermes help model.
+  // The checks to run and the model of one key. See `hermes help linearizable` and `hermes help model`.
   checks: ['linearizable'],
   model: 'cas-register',
-  // How often each operation comes; --mix read=80,write=10,cas=10 changes it for a run.
+  // The relative frequency of each operation. Override it for a run with --mix read=80,write=10,cas=10.
   mix: { read: 50, write: 30, cas: 20 },
 
   init: ({ mix }) => ({ mix, written: 0 }),
 
-  /** The next operation of a client. `seen`: the last value that this client read of the key. */
+  /** Returns a client's next operation. `seen` is the last value that this client read from the key. */
   next(state, { key, random, seen }) {
     const { read = 0, write = 0, cas = 0 } = state.mix;
-    const drawn = random.below(read + write + cas);
-    if (drawn < read) return { f: 'read', key, value: null };
-    // Each value is written once, so that a read tells which write it saw.
+    const roll = random.below(read + write + cas);
+    if (roll < read) return { f: 'read', key, value: null };
+    // Every written value is unique, so each read identifies the write that it observed.
     state.written += 1;
-    if (drawn < read + write) return { f: 'write', key, value: state.written };
+    if (roll < read + write) return { f: 'write', key, value: state.written };
     return { f: 'cas', key, value: [seen ?? null, state.written] };
   },
 };

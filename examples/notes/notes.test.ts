@@ -9,23 +9,23 @@ import {
 } from '../../src/api.ts';
 import { Notes } from './notes.ts';
 
-/** Five clients that read, write and replace three notes, all at the same time. */
-async function use(notes: Notes): Promise<History> {
+/** Runs five concurrent clients that read, write and replace three notes. */
+async function runClients(notes: Notes): Promise<History> {
   const { run, history } = record();
   let version = 0;
 
   async function client(me: number): Promise<void> {
-    const chance = random(7).split(`client ${me}`);
+    const rng = random(7).split(`client ${me}`);
     for (let i = 0; i < 40; i++) {
-      const key = chance.below(3);
+      const key = rng.below(3);
       const seen = await run(me, { f: 'read', key, value: null }, () => notes.read(key));
-      const next = ++version; // no two writes write the same: so a read tells whose write it saw
-      if (seen === null || chance.chance(1, 2))
+      const next = ++version; // Unique values let each read identify the write that it observed.
+      if (seen === null || rng.rng(1, 2))
         await run(me, { f: 'write', key, value: next }, () => notes.write(key, next));
       else
         await run(me, { f: 'cas', key, value: [seen, next] }, async () => {
           if (!(await notes.replace(key, seen, next))) throw new Definite('another version');
-        }).catch(() => {}); // recorded as failed, and thrown on
+        }).catch(() => {}); // `record` has logged the failure and rethrown it.
     }
   }
 
@@ -33,13 +33,16 @@ async function use(notes: Notes): Promise<History> {
   return history;
 }
 
-test('clients cannot tell the notes from one copy', async () => {
-  const verdict = checkLinearizable(await use(new Notes()), 'cas-register');
+test('is linearizable when the leader serves reads', async () => {
+  const verdict = checkLinearizable(await runClients(new Notes()), 'cas-register');
   expect(verdict.valid, explain(verdict)).toBe(true);
 });
 
-test('answering reads from a follower shows what was overwritten before the read began', async () => {
-  const verdict = checkLinearizable(await use(new Notes({ fastReads: true })), 'cas-register');
+test('returns stale values when a follower serves reads', async () => {
+  const verdict = checkLinearizable(
+    await runClients(new Notes({ fastReads: true })),
+    'cas-register',
+  );
   expect(verdict.valid).toBe(false);
   expect(explain(verdict)).toMatch(/^invalid: nonlinearizable on key \d/);
 });

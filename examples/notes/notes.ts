@@ -1,6 +1,6 @@
 /**
- * Notes in memory: a leader, and a follower that learns of every change a little later. With
- * `fastReads` the follower answers reads, which is faster, and wrong.
+ * An in-memory note store with a leader and an asynchronously updated follower. With `fastReads` the follower serves
+ * reads, which can then be stale.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -13,7 +13,7 @@ export class Notes {
     this.#fastReads = fastReads;
   }
 
-  /** The version of a note that is kept; null: there is none. */
+  /** Returns the current version of a note, or null if the note does not exist. */
   async read(note: number): Promise<number | null> {
     await sleep(1);
     return (this.#fastReads ? this.#follower : this.#leader).get(note) ?? null;
@@ -21,18 +21,18 @@ export class Notes {
 
   async write(note: number, version: number): Promise<void> {
     await sleep(1);
-    this.#keep(note, version);
+    this.#store(note, version);
   }
 
-  /** Writes if the version is still the one that is expected; answers whether it was. */
+  /** Writes the new version if the current one equals `expected`, and returns whether it did. */
   async replace(note: number, expected: number, version: number): Promise<boolean> {
     await sleep(1);
     if (this.#leader.get(note) !== expected) return false;
-    this.#keep(note, version);
+    this.#store(note, version);
     return true;
   }
 
-  #keep(note: number, version: number): void {
+  #store(note: number, version: number): void {
     this.#leader.set(note, version);
     setTimeout(() => this.#follower.set(note, version), 10);
   }

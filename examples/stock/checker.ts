@@ -1,6 +1,6 @@
 /**
- * A checker of one's own: the numbers of orders are given out without a gap. It sees the whole history,
- * says valid, invalid or unknown, and names the operations that show what is wrong.
+ * A custom checker, which verifies that order numbers are assigned without gaps. A checker receives the whole history
+ * and returns a verdict (valid, invalid or unknown), with the operations involved in each anomaly.
  *
  *     hermes check history.jsonl --checker examples/stock/checker.ts
  */
@@ -10,18 +10,18 @@ export default {
   name: 'no-gaps',
   check({ events }) {
     const orders = events.filter(({ f }) => f === 'order');
-    const given = orders.filter(({ type }) => type === 'ok');
-    if (given.length === 0) return { valid: 'unknown', why: 'Nothing was ordered.' };
-    // An order whose client gave up may have taken a number.
-    const lost = orders.filter(({ type }) => type === 'info').length;
-    const last = Math.max(...given.map(({ result }) => Number(result)));
-    if (last <= given.length + lost) return { valid: true };
+    const succeeded = orders.filter(({ type }) => type === 'ok');
+    if (succeeded.length === 0) return { valid: 'unknown', why: 'No order succeeded.' };
+    // An indeterminate order may have consumed a number.
+    const indeterminate = orders.filter(({ type }) => type === 'info').length;
+    const last = Math.max(...succeeded.map(({ result }) => Number(result)));
+    if (last <= succeeded.length + indeterminate) return { valid: true };
     return {
       valid: false,
       anomalies: [
         {
           type: 'gap',
-          why: `Order ${last} was given out, but only ${given.length} orders were taken and ${lost} lost.`,
+          why: `Order number ${last} was assigned, but only ${succeeded.length} orders succeeded and ${indeterminate} are indeterminate.`,
           operations: orders.filter(({ type }) => type === 'invoke').map(({ index }) => index),
         },
       ],

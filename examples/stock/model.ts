@@ -1,20 +1,20 @@
 /**
- * What a stock is, for a checker: its states, and what each operation does to them.
+ * A custom model of an inventory. It defines the initial state and the effect of each operation.
  *
  *     hermes check history.jsonl --model examples/stock/model.ts
  */
 import type { Model } from '../../src/api.ts';
 
-/** Goods at the beginning. */
+/** The initial number of items in stock. */
 export const GOODS = 20;
 
-/** `order` so many: ok, or failed since there were not so many; `read`: how many are there. */
+/** `order` removes the given number of items if enough are in stock, and `read` returns the number in stock. */
 export default {
   name: 'stock',
   init: GOODS,
   step(goods, { f, value }, result) {
     if (f === 'read') return result.type !== 'ok' || result.value === goods ? goods : undefined;
-    // A refusal proves nothing here: a checker never asks about what did not happen.
+    // Failed orders need no case here, because the checker never passes failed operations to the model.
     const left = goods - (value as number);
     return left < 0 ? undefined : left;
   },

@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { checkLinearizable, Definite, explain, record, type History } from '../../src/api.ts';
-import { hermes, pathOf } from '../hermes.case.ts';
+import { hermes, examplePath } from '../hermes.case.ts';
 import model, { GOODS } from './model.ts';
 import { Stock } from './stock.ts';
 
-/** Four customers who order until they are refused, and look in between. */
+/** Runs four customers that alternate between ordering and reading the stock until an order is rejected. */
 async function sellOut(stock: Stock): Promise<History> {
   const { run, history } = record();
 
@@ -18,7 +18,7 @@ async function sellOut(stock: Stock): Promise<History> {
         if (order === undefined) throw new Definite('sold out');
         return order;
       }).catch(() => (soldOut = true));
-      await run(me, { f: 'read', key: 1, value: null }, () => stock.look());
+      await run(me, { f: 'read', key: 1, value: null }, () => stock.read());
     }
   }
 
@@ -26,26 +26,26 @@ async function sellOut(stock: Stock): Promise<History> {
   return history;
 }
 
-test('nobody is sold what is not there', async () => {
+test('never oversells when orders are atomic', async () => {
   const verdict = checkLinearizable(await sellOut(new Stock(GOODS)), model);
   expect(verdict.valid, explain(verdict)).toBe(true);
 });
 
-test('looking first and taking later sells goods twice', async () => {
+test('oversells when the stock check and the decrement are not atomic', async () => {
   const verdict = checkLinearizable(await sellOut(new Stock(GOODS - 1, { careless: true })), model);
   expect(verdict.valid).toBe(false);
 });
 
-let folder: string;
-beforeAll(async () => (folder = await mkdtemp(join(tmpdir(), 'hermes-stock-'))));
-afterAll(() => rm(folder, { recursive: true }));
+let dir: string;
+beforeAll(async () => (dir = await mkdtemp(join(tmpdir(), 'hermes-stock-'))));
+afterAll(() => rm(dir, { recursive: true }));
 
-test('the command takes the model and the checker from their files', async () => {
+test('hermes check loads the model and the checker from files', async () => {
   const { header, events } = await sellOut(new Stock(GOODS));
-  const file = join(folder, 'stock.jsonl');
+  const file = join(dir, 'stock.jsonl');
   await writeFile(file, [header, ...events].map((line) => JSON.stringify(line)).join('\n'));
-  const own = ['--model', pathOf('model.ts', import.meta.url)];
-  const checker = `linearizable,${pathOf('checker.ts', import.meta.url)}`;
+  const own = ['--model', examplePath('model.ts', import.meta.url)];
+  const checker = `linearizable,${examplePath('checker.ts', import.meta.url)}`;
   const { code, document } = await hermes(['check', file, ...own, '--checker', checker]);
   expect(document).toMatchObject({
     valid: true,

@@ -1,6 +1,6 @@
 /**
- * Goods in stock. An order takes as many as it asks for, or is refused if there are not so many. With
- * `careless` it looks, waits for the payment, and takes: two orders may have looked at the same goods.
+ * An inventory. An order removes the requested number of items, or is rejected if too few are in stock. With
+ * `careless`, an order waits between checking the stock and decrementing it, so concurrent orders can oversell.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -14,16 +14,16 @@ export class Stock {
     this.#careless = careless;
   }
 
-  /** The number of the order; undefined: not so many are there. */
-  async order(howMany: number): Promise<number | undefined> {
-    const there = this.#goods;
+  /** Returns the order number, or undefined if too few items are in stock. */
+  async order(quantity: number): Promise<number | undefined> {
+    const available = this.#goods;
     if (this.#careless) await sleep(1);
-    if (there < howMany) return undefined;
-    this.#goods -= howMany;
+    if (available < quantity) return undefined;
+    this.#goods -= quantity;
     return ++this.#orders;
   }
 
-  async look(): Promise<number> {
+  async read(): Promise<number> {
     await sleep(1);
     return this.#goods;
   }

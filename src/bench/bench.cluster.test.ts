@@ -3,7 +3,7 @@ import { bench } from './bench.ts';
 import { USUAL } from './mix.ts';
 import { protocolSubject } from './subject.ts';
 
-test('two protocols take turns, and both answer', async () => {
+test('benchmarks two protocols in turn, and both serve requests', async () => {
   const load = {
     mix: { ...USUAL, keys: 500, rmws: 10 },
     clients: 6,

@@ -1,4 +1,4 @@
-/** Stores side by side: they take turns under the same load, so that all see the same machine. */
+/** A benchmark of several stores. They take turns under the same load so that all see the same machine conditions. */
 import { Lab, readyMs, turnMs, type Watch } from './lab.ts';
 import type { Row } from './row.ts';
 import type { Subject } from './subject.ts';
@@ -6,14 +6,14 @@ import type { Load } from './turn.ts';
 
 export interface BenchPlan {
   readonly subjects: readonly Subject[];
-  /** Sizes of the clusters, one after another. */
+  /** The cluster sizes, which are measured one after another. */
   readonly nodes: readonly number[];
-  /** Each is put on every store. */
+  /** The loads to apply to every store. */
   readonly loads: readonly Load[];
   readonly rounds: number;
 }
 
-/** How long it will take, in ms: about. */
+/** Estimates the duration of the benchmark, in ms. */
 export function expectedMs({ subjects, nodes, loads, rounds }: BenchPlan): number {
   const turns = loads.reduce((sum, load) => sum + turnMs(load), 0);
   return nodes.length * (readyMs(subjects) + subjects.length * rounds * turns);

@@ -8,7 +8,7 @@ import { type Row, spreadOf } from './row.ts';
 const ROUNDS = 5;
 const STORES = ['hermes', 'craq', 'raft', 'abd'];
 
-/** A measurement whose rounds scatter by so many percent around what each store can do. */
+/** Returns a benchmark document whose rounds scatter by a given percentage around each store's true throughput. */
 function measurement(
   seed: string,
   noise: number,
@@ -55,17 +55,17 @@ function told(before: BenchDocument, after: BenchDocument): Map<string, Set<Judg
   return found;
 }
 
-test('noise alone is hardly ever called a change', () => {
+test('rarely reports noise as a change', () => {
   let alarms = 0;
   for (let i = 0; i < 200; i++) {
     const { changes } = compare(measurement(`a${i}`, 6), measurement(`b${i}`, 6));
     expect(changes).toHaveLength(12);
     if (changes.some(({ judgement }) => judgement !== 'same')) alarms++;
   }
-  expect(alarms).toBeLessThan(12); // 2 % of 200 are 4
+  expect(alarms).toBeLessThan(12); // The expected count is 4, or 2% of 200.
 });
 
-test('what became slower or faster by a third is told, and nothing else', () => {
+test('reports only the stores whose throughput changed by a third', () => {
   const factor = (store: string): number =>
     ({ craq: 0.7, raft: 1.4 })[store as 'craq' | 'raft'] ?? 1;
   for (let i = 0; i < 20; i++)
@@ -79,14 +79,14 @@ test('what became slower or faster by a third is told, and nothing else', () => 
     );
 });
 
-test('of an open loop the latencies are compared, and more is worse', () => {
+test('compares latencies for an open loop and treats an increase as worse', () => {
   const slower = (store: string): number => (store === 'abd' ? 0.5 : 1);
   const found = told(measurement('a', 2, undefined, 100), measurement('b', 2, slower, 100));
   expect(found.get('abd')).toEqual(new Set(['worse']));
   expect(found.get('hermes')).toEqual(new Set(['same']));
 });
 
-test('a single round says nothing of noise', () => {
+test('returns unknown for a single round, which gives no estimate of noise', () => {
   const one = (document: BenchDocument): BenchDocument => {
     const rows = document.rows.map((row) => ({
       ...row,
@@ -99,7 +99,7 @@ test('a single round says nothing of noise', () => {
   expect(new Set(changes.map(({ judgement }) => judgement))).toEqual(new Set(['unknown']));
 });
 
-test('rows that only one has, and another machine, are told', () => {
+test('reports unmatched rows and a different machine', () => {
   const before = measurement('a', 2);
   const after = { ...before, rows: before.rows.slice(1), machine: 'n' };
   expect(compare(before, after)).toMatchObject({

@@ -1,4 +1,4 @@
-/** Two measurements of the same loads: what changed beyond the noise. */
+/** Compares two benchmark results and finds the changes that exceed the noise. */
 import type { BenchDocument } from './document.ts';
 import { loadKey } from './ratio.ts';
 import type { Row } from './row.ts';
@@ -9,27 +9,27 @@ export type Judgement = 'better' | 'worse' | 'same' | 'unknown';
 export interface Change {
   readonly before: Row;
   readonly after: Row;
-  /** `perSecond` of a closed loop; of an open one the latencies, since its throughput is given. */
+  /** The compared metric: throughput for a closed loop, or a latency for an open loop, whose throughput is fixed. */
   readonly figure: 'perSecond' | 'p50Ms' | 'p99Ms';
-  /** After divided by before, of the medians. */
+  /** The new median divided by the old one. */
   readonly ratio: number;
-  /** `unknown`: too few rounds to tell noise from change. */
+  /** The outcome, which is `unknown` if there are too few rounds to distinguish a change from noise. */
   readonly judgement: Judgement;
 }
 
 export interface Comparison {
-  /** False: something got worse. Unknown: there is too little to tell. */
+  /** False if any metric got worse, and `unknown` if there is too little data. */
   readonly valid: boolean | 'unknown';
   readonly changes: readonly Change[];
-  /** Rows that only one of the two has. */
+  /** The number of rows that appear in only one of the two results. */
   readonly unmatched: number;
-  /** Another machine, or another load of it: then figures differ for that reason too. */
+  /** Whether the results come from different machines, which would also explain differences. */
   readonly otherMachine: boolean;
 }
 
-/** Out of so many comparisons of equal stores one may be called a change: all figures of a comparison together. */
+/** The acceptable probability that comparing two equal stores reports a change in any metric. */
 const FALSE_ALARMS = 0.02;
-/** Smaller changes are called the same, however sure they are. */
+/** Relative changes below this threshold are ignored, even if they are statistically significant. */
 const LEAST_CHANGE = 0.03;
 
 export function compare(before: BenchDocument, after: BenchDocument): Comparison {
@@ -62,7 +62,7 @@ function figuresOf({ rate }: Row): readonly Change['figure'][] {
   return rate === null ? ['perSecond'] : ['p50Ms', 'p99Ms'];
 }
 
-/** By logarithms: noise multiplies. */
+/** Tests for a change on a logarithmic scale, because the noise is multiplicative. */
 function judged(
   { before, after, figure }: Pick<Change, 'before' | 'after' | 'figure'>,
   alarm: number,

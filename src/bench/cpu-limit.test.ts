@@ -1,4 +1,4 @@
-/** Control groups of both versions, as folders of files that a kernel would have. */
+/** Simulates cgroup v1 and v2 with ordinary directories and files. */
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -7,7 +7,10 @@ import { cpuGroups } from './cpu-limit.ts';
 
 const all = testFolder();
 
-/** `own`: what /proc/self/cgroup says; `folders`: groups that are there, with those that share out CPU. */
+/**
+ * Creates a fake cgroup hierarchy from the contents of /proc/self/cgroup and the existing groups with their
+ * controllers.
+ */
 function kernel(own: string, folders: Readonly<Record<string, string>>) {
   const dir = mkdtempSync(join(all, 'cgroup-'));
   writeFileSync(join(dir, 'own'), own);
@@ -24,7 +27,7 @@ function kernel(own: string, folders: Readonly<Record<string, string>>) {
 
 const PREFIX = `hermes-bench-${process.pid}`;
 
-test('version 2: a quota within a short period, in the group of this process', () => {
+test('cgroup v2: sets a quota with a short period under the group of this process', () => {
   const { make, read } = kernel('0::/user/shell\n', { 'user/shell': 'cpu memory', user: 'cpu' });
   if (typeof make === 'string') return expect.fail(make);
   const group = make('n1');
@@ -38,7 +41,7 @@ test('version 2: a quota within a short period, in the group of this process', (
   expect(read(`user/shell/${PREFIX}-n1/cpu.max`)).toBe('max 2000');
 });
 
-test('version 1: the same in its words', () => {
+test('cgroup v1: sets the same quota through the v1 files', () => {
   const { make, read } = kernel('4:memory:/x\n3:cpu,cpuacct:/\n0::/\n', { cpu: '' });
   if (typeof make === 'string') return expect.fail(make);
   const group = make('n1');
@@ -49,7 +52,7 @@ test('version 1: the same in its words', () => {
   expect(read(`cpu/${PREFIX}-n1/cpu.cfs_quota_us`)).toBe('-1');
 });
 
-test('where none can be made it says so', () => {
-  expect(kernel('0::/gone\n', {}).make).toMatch(/no control group can be made here/);
-  expect(cpuGroups('/nowhere', '/nowhere')).toMatch(/no control groups/);
+test('returns the reason if no cgroup can be created', () => {
+  expect(kernel('0::/gone\n', {}).make).toMatch(/cannot create a cgroup/);
+  expect(cpuGroups('/nowhere', '/nowhere')).toMatch(/does not support cgroups/);
 });

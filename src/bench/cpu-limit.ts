@@ -1,7 +1,6 @@
 /**
- * Equal shares of CPU for processes: a control group for each node, of version 1 or 2 of the kernel's
- * interface. Without them a leader borrows the cores that its idle followers leave, and is never seen at its
- * limit.
+ * Gives each node an equal CPU share through its own cgroup (v1 or v2). Without a limit, a leader uses the cores that
+ * its idle followers leave free and never saturates.
  */
 import {
   accessSync,
@@ -15,12 +14,12 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-/** The least quota that kernels take, in µs. */
+/** The smallest quota that the kernel accepts, in µs. */
 const LEAST_US = 1000;
-/** A quota holds for at least so long, in µs. */
+/** The shortest quota period, in µs. */
 const PERIOD_US = 2000;
 
-/** Where groups can be made, and how a quota is written there. */
+/** A cgroup under which child groups can be created, with the function that writes their quotas. */
 interface Place {
   readonly folder: string;
   write(group: string, quotaUs: number | undefined, periodUs: number): void;
@@ -36,45 +35,53 @@ export class CpuGroup {
     mkdirSync(this.#folder);
   }
 
-  /** Takes in processes. Those that they start later belong to it too. */
+  /** Moves processes into the group. Their future children inherit it. */
   take(pids: readonly number[]): void {
     for (const pid of pids) {
       try {
         writeFileSync(join(this.#folder, 'cgroup.procs'), String(pid));
       } catch (error) {
-        if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error; // else it has ended
+        if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error; // ESRCH means that the process has exited.
       }
     }
   }
 
-  /** So many cores at most; undefined: as many as there are. Short periods, so that nobody waits long. */
+  /**
+   * Limits the group to `cores`, or removes the limit if it is undefined. A short period keeps throttling delays small.
+   */
   limit(cores: number | undefined): void {
     const period = Math.max(PERIOD_US, Math.ceil(LEAST_US / (cores ?? 1)));
     const quota = cores === undefined ? undefined : Math.round(cores * period);
     this.#place.write(this.#folder, quota, period);
   }
 
-  /** Once its processes have ended. */
+  /** Removes the group. Its processes must have exited. */
   remove(): void {
     removeGroup(this.#folder);
   }
 }
 
-/** Groups of this machine, or why there can be none. `root` and `own`: where the kernel tells of groups. */
+/**
+ * Returns a factory for cgroups, or the reason that none can be created. The parameters are the cgroup mount point and
+ * this process's cgroup file.
+ */
 export function cpuGroups(
   root = '/sys/fs/cgroup',
   own = '/proc/self/cgroup',
 ): ((name: string) => CpuGroup) | string {
-  if (!existsSync(own)) return 'this system has no control groups';
+  if (!existsSync(own)) return 'this system does not support cgroups';
   const place = [...placesOf(root, readFileSync(own, 'utf8'))].find(works);
-  if (place === undefined) return 'no control group can be made here; as root it can';
+  if (place === undefined) return 'cannot create a cgroup; try running as root';
   removeStale(place.folder);
   return (name) => new CpuGroup(place, `${PREFIX}${process.pid}-${name}`);
 }
 
 const PREFIX = 'hermes-bench-';
 
-/** From the group of this process upwards. Lines are `number:controllers:path`. */
+/**
+ * Yields the candidate parents, from this process's group up to the root. Each line has the form
+ * `number:controllers:path`.
+ */
 function* placesOf(root: string, own: string): Generator<Place> {
   for (const line of own.trim().split('\n')) {
     const [, controllers = '', ...rest] = line.split(':');
@@ -93,7 +100,7 @@ function* upwards(mount: string, path: string): Generator<string> {
 }
 
 function writeFirst(group: string, quotaUs: number | undefined, periodUs: number): void {
-  // A quota may never be above what holds for the moment between the two.
+  // Clear the quota first, because the old quota could be invalid with the new period.
   writeFileSync(join(group, 'cpu.cfs_quota_us'), '-1');
   writeFileSync(join(group, 'cpu.cfs_period_us'), String(periodUs));
   writeFileSync(join(group, 'cpu.cfs_quota_us'), String(quotaUs ?? -1));
@@ -103,12 +110,12 @@ function writeSecond(group: string, quotaUs: number | undefined, periodUs: numbe
   writeFileSync(join(group, 'cpu.max'), `${quotaUs ?? 'max'} ${periodUs}`);
 }
 
-/** Makes a group and removes it. */
+/** Tests a parent by creating and removing a group. */
 function works(place: Place): boolean {
   const trial = join(place.folder, `${PREFIX}${process.pid}-trial`);
   try {
     if (place.write === writeSecond) enableCpu(place.folder);
-    // Processes come from a group below it: for that one must be allowed to write here too.
+    // Moving a process between groups requires write access to their common ancestor.
     accessSync(join(place.folder, 'cgroup.procs'), constants.W_OK);
     mkdirSync(trial);
     place.write(trial, LEAST_US, 2 * LEAST_US);
@@ -125,7 +132,7 @@ function enableCpu(folder: string): void {
   if (!readFileSync(control, 'utf8').split(/\s+/).includes('cpu')) writeFileSync(control, '+cpu');
 }
 
-/** What a benchmark left that was killed. */
+/** Removes the groups left by benchmarks that were killed. */
 function removeStale(folder: string): void {
   for (const name of readdirSync(folder)) {
     const pid = Number(name.startsWith(PREFIX) ? name.slice(PREFIX.length).split('-')[0] : 0);
@@ -133,11 +140,11 @@ function removeStale(folder: string): void {
   }
 }
 
-/** A group goes with its folder; the files in it are the kernel's. */
+/** Removes a group. rmdir is enough because its files belong to the kernel. */
 function removeGroup(folder: string): void {
   try {
     rmdirSync(folder);
   } catch {
-    // There is none, or a process is still in it: the next benchmark removes it.
+    // The group is missing or still has a process, in which case the next benchmark removes it.
   }
 }

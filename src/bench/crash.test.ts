@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { measured } from './crash.ts';
 
-/** Answers of each 10 ms. */
+/** Returns the response counts for consecutive 10 ms intervals. */
 const steps = (count: number, each: number): number[] => Array.from({ length: count }, () => each);
 
-test('the longest stretch with hardly an answer, and what came before and after it', () => {
+test('measures the longest outage and the throughput before and after it', () => {
   const all = [
     ...steps(100, 50),
     ...steps(2, 0),
@@ -20,7 +20,7 @@ test('the longest stretch with hardly an answer, and what came before and after 
   });
 });
 
-test('no outage at all', () => {
+test('reports no outage if throughput never drops', () => {
   const found = measured(steps(100, 10), { killedMs: 300, revivedMs: 700 });
   expect(found).toMatchObject({ outageMs: { median: 0 }, before: 1000, after: 1000 });
 });

@@ -1,4 +1,4 @@
-/** Throughput through the loss of a node: it is killed in the midst of the load, and started again later. */
+/** A benchmark of throughput during a node failure. The node is killed under load and restarted later. */
 import { duration } from '../base/figures.ts';
 import type { NodeName } from '../base/operation.ts';
 import { Lab, readyMs, turnMs, type Watch } from './lab.ts';
@@ -21,24 +21,24 @@ export interface Crash {
   readonly durability: Durability;
   readonly nodes: number;
   readonly victim: Victim;
-  /** When a node was killed, and when it was started again; since the beginning. */
+  /** The times at which the node was killed and restarted, in ms since the measurement began. */
   readonly killedMs: number;
   readonly revivedMs: number;
-  /** For how long nearly nothing was answered, in ms: below a tenth of what it was before. */
+  /** How long throughput stayed below a tenth of its earlier level, in ms. */
   readonly outageMs: Spread;
-  /** Answers a second before, and between outage and restart. */
+  /** The responses per second before the kill, and between the outage and the restart. */
   readonly before: number;
   readonly after: number;
   readonly stepMs: number;
-  /** Answers of each step, of the round whose outage is the median. */
+  /** The response count of each interval, from the round with the median outage. */
   readonly steps: readonly number[];
 }
 
-/** Parts of the time after which the node is killed, and started again. */
+/** The fractions of the measurement period after which the node is killed and restarted. */
 const KILL_AT = 0.25;
 const REVIVE_AT = 0.65;
 
-/** How long it will take, in ms: about. */
+/** Estimates the duration of the benchmark, in ms. */
 export function crashesMs({ subjects, load, rounds }: CrashPlan): number {
   return rounds * (readyMs(subjects) + subjects.length * turnMs(load));
 }
@@ -54,7 +54,7 @@ export function crashes(plan: CrashPlan, watch: Watch): Promise<readonly Crash[]
   });
 }
 
-/** On a cluster of its own: one that lost a node is another one. */
+/** Measures one crash on a fresh cluster, because a cluster behaves differently after losing a node. */
 export function crashOf(
   lab: Lab,
   subject: Subject,
@@ -74,7 +74,7 @@ export function crashOf(
     await done;
     const { name, durability } = subject;
     const crash = { ...measured(steps, times), store: name, durability, nodes, victim };
-    lab.watch.tell(`${name}: no answers for ${duration(crash.outageMs.median)}`);
+    lab.watch.tell(`${name}: outage of ${duration(crash.outageMs.median)}`);
     return crash;
   });
 }
@@ -98,7 +98,7 @@ async function strike(
 
 type Measured = Omit<Crash, 'store' | 'durability' | 'nodes' | 'victim'>;
 
-/** What the answers over time say of a loss. Pure. */
+/** Derives the outage and the surrounding throughput from the response counts. */
 export function measured(
   steps: readonly number[],
   { killedMs, revivedMs }: Pick<Crash, 'killedMs' | 'revivedMs'>,
@@ -128,7 +128,7 @@ function rate(steps: readonly number[]): number {
   return (answers * 1000) / (STEP_MS * Math.max(1, steps.length));
 }
 
-/** The round in the middle, with the outages of all. */
+/** Returns the median round together with the spread of all outages. */
 function together(rounds: readonly Crash[]): Crash {
   const sorted = rounds.toSorted((a, b) => a.outageMs.median - b.outageMs.median);
   const outageMs = spreadOf(rounds.map((each) => each.outageMs.median));

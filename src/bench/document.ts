@@ -1,33 +1,38 @@
-/** What `hermes bench --json` prints: figures with all that is needed to judge them. */
+/** The output of `hermes bench --json`: the measurements and the conditions under which they were taken. */
 import { readFile } from 'node:fs/promises';
 import { UserError } from '../base/user-error.ts';
 import type { Crash } from './crash.ts';
 import type { Row } from './row.ts';
 
 export interface BenchDocument {
-  /** Version of this document. */
+  /** The format version. */
   readonly hermesBench: 1;
   readonly command: string;
   readonly at: string;
   readonly machine: string;
-  /** Load of the machine before it began: programs that ran or wanted to, over a minute. */
+  /** The one-minute load average before the benchmark started. */
   readonly loadBefore: number;
-  /** Did all nodes have the same CPU? False: nobody asked for it; a text: why they had not. */
+  /**
+   * True if all nodes had equal CPU shares, false if that was not requested, or the reason that it was not possible.
+   */
   readonly equalCpu: boolean | string;
   readonly rows: readonly Row[];
   readonly crashes: readonly Crash[];
-  /** What could not be measured, and why; absent: nothing. */
+  /** The measurements that failed, if any, with their reasons. */
   readonly missing?: readonly string[];
 }
 
-/** Reads such a file. Throws a `UserError` on anything else. */
+/** Reads a benchmark result. Throws a `UserError` if the file is not one. */
 export async function readDocument(path: string): Promise<BenchDocument> {
   const text = await readFile(path, 'utf8');
   try {
     const found = JSON.parse(text) as Partial<BenchDocument> | null;
     if (found?.hermesBench === 1 && Array.isArray(found.rows)) return found as BenchDocument;
   } catch {
-    // No JSON at all: the same mend.
+    // Invalid JSON gets the same error as a wrong format.
   }
-  throw new UserError(`${path} is no benchmark.`, `Write one: hermes bench --json > ${path}`);
+  throw new UserError(
+    `${path} is not a benchmark result.`,
+    `Create one with: hermes bench --json > ${path}`,
+  );
 }

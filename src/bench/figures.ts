@@ -1,7 +1,7 @@
 /**
- * All that the paper shows, measured here: throughput over the share of writes, uniform and skewed; latency over
- * throughput; more and fewer replicas; the loss of one. And what decides on small machines how much of it comes
- * out: how many requests are open at a time.
+ * Reproduces the figures of the Hermes paper: throughput by write ratio with uniform and skewed keys, latency by
+ * throughput, scaling with the number of replicas, and the failure of a replica. It also varies the number of requests
+ * in flight, which dominates the results on small machines.
  */
 import { type Crash, crashOf } from './crash.ts';
 import { Lab, readyMs, turnMs, type Watch } from './lab.ts';
@@ -11,11 +11,11 @@ import type { Subject } from './subject.ts';
 import type { Load } from './turn.ts';
 
 export interface FiguresPlan {
-  /** The protocols of the paper. */
+  /** The protocols compared in the paper. */
   readonly subjects: readonly Subject[];
-  /** Stores of others, to be compared with the first of them. */
+  /** Third-party stores to compare with the first protocol. */
   readonly others: readonly Subject[];
-  /** All figures vary it. */
+  /** The base load, which each figure varies. */
   readonly load: Load;
   readonly rounds: number;
 }
@@ -25,17 +25,17 @@ const WRITES = [1, 5, 20, 50, 100];
 const DEPTHS = [1, 4, 64];
 const SIZES = [3, 7];
 const SIZE_WRITES = [1, 20];
-/** Stores of others take turns with the first protocol on clusters of these sizes. */
+/** The cluster sizes at which third-party stores are compared with the first protocol. */
 const OTHERS_SIZES = [3, 5];
 const OTHERS_WRITES = [5, 50];
-/** Rates of the open loop, as parts of what the slowest store can do; then of what each faster one can. */
+/** The open-loop rates, as fractions of the slowest store's peak throughput and then of each faster store's. */
 const PARTS = [0.25, 0.5, 0.75];
 const CRASH = { warmMs: 1000, measureMs: 6000 };
 
-/** As many replicas as the largest cluster has: each gets its part of the machine. */
+/** The size of the largest cluster, which determines each replica's CPU share. */
 export const MOST_REPLICAS = Math.max(NODES, ...SIZES);
 
-/** How long it will take, in ms: about. */
+/** Estimates the duration of the benchmark, in ms. */
 export function figuresMs({ subjects, others, load, rounds }: FiguresPlan): number {
   const loads = 2 * WRITES.length + DEPTHS.length + 2 * PARTS.length;
   const turns = rounds * turnMs(load);
@@ -53,7 +53,7 @@ export function figuresMs({ subjects, others, load, rounds }: FiguresPlan): numb
 export interface Figures {
   readonly rows: readonly Row[];
   readonly crashes: readonly Crash[];
-  /** What could not be measured, and why: the rest does not suffer from it. */
+  /** The measurements that failed, with their reasons. The other results are unaffected. */
   readonly missing: readonly string[];
 }
 
@@ -74,7 +74,7 @@ export function paperFigures(
       } catch (error) {
         watch.signal.throwIfAborted();
         missing.push(`${what}: ${(error as Error).message}`);
-        watch.tell(`left out: ${missing.at(-1)}`);
+        watch.tell(`skipped: ${missing.at(-1)}`);
       }
     };
     await attempt(`${NODES} replicas`, () =>
@@ -99,7 +99,7 @@ export function paperFigures(
         ),
       );
     for (const nodes of others.length > 0 ? OTHERS_SIZES : [])
-      await attempt(`stores of others on ${nodes} nodes`, () =>
+      await attempt(`third-party stores on ${nodes} nodes`, () =>
         lab.withStores([...subjects.slice(0, 1), ...others], nodes, load, (stores) =>
           take(stores, OTHERS_WRITES.map(withWrites)),
         ),
@@ -114,8 +114,8 @@ export function paperFigures(
 }
 
 /**
- * Open loop: all stores at parts of what the slowest can do, so that each is measured under the same load; then
- * the faster ones at parts of their own best.
+ * Measures open-loop latency. All stores first run at fractions of the slowest store's peak throughput, so that they
+ * see the same load. The faster stores then run at fractions of their own peak.
  */
 async function latencies(
   lab: Lab,

@@ -1,4 +1,7 @@
-/** Stores of others, each at its best: its own protocol, many requests at a time, no flag that slows it down. */
+/**
+ * Describes how to benchmark a third-party store at its best: with its native protocol, pipelined requests and no
+ * options that slow it down.
+ */
 import { didYouMean } from '../base/nearest.ts';
 import { UserError } from '../base/user-error.ts';
 import { chosenBuild, withBuild, withProgram } from '../harness/target/find-program.ts';
@@ -9,7 +12,7 @@ import { type Durability, noMode, type Subject } from './subject.ts';
 interface Foreign {
   load(): Promise<{ readonly default: Target }>;
   speech(mode: string, nodes: number): Speech;
-  /** The mode where none is named; absent: the first. */
+  /** The default mode. If unset, the target's first mode is used. */
   readonly usual?: string;
   /** Modes of the target that the load generator does not implement. */
   readonly lacks?: readonly string[];
@@ -17,7 +20,7 @@ interface Foreign {
   readonly rmws: boolean;
   readonly firstOnly?: boolean;
   readonly getsFastMs: number;
-  /** What its program wants that is not to be tested but to be fast. */
+  /** Environment variables that tune the server for performance rather than for testing. */
   readonly env?: Readonly<Record<string, string>>;
   readonly args?: readonly string[];
 }
@@ -30,7 +33,7 @@ const FOREIGN: Readonly<Record<string, Foreign>> = {
       primaryOnly: true,
       ...(mode === 'wait' && { copies: nodes - 1 }),
     }),
-    // As much as others promise: all replicas have the write.
+    // Wait for all replicas, to match the guarantee of the other stores.
     usual: 'wait',
     synced: 'synced each second',
     rmws: true,
@@ -56,7 +59,9 @@ const FOREIGN: Readonly<Record<string, Foreign>> = {
   },
 };
 
-/** `etcd`, or `etcd:serializable`. Throws a `UserError` where it is unknown or not installed. */
+/**
+ * Resolves a name such as `etcd` or `etcd:serializable`. Throws a `UserError` if the store is unknown or not installed.
+ */
 export async function foreignSubject(name: string, sync: boolean): Promise<Subject> {
   const [asked = '', way] = name.split(':');
   const found = FOREIGN[asked];
@@ -80,10 +85,10 @@ export async function foreignSubject(name: string, sync: boolean): Promise<Subje
     ...(found.firstOnly === true && { firstOnly: true }),
     getsFastMs: found.getsFastMs,
     target: () =>
-      withProgram(target, (asked) => ({
-        ...asked,
-        args: [...asked.args, ...(found.args ?? [])],
-        env: { ...asked.env, ...found.env },
+      withProgram(target, (program) => ({
+        ...program,
+        args: [...program.args, ...(found.args ?? [])],
+        env: { ...program.env, ...found.env },
       })),
   };
 }

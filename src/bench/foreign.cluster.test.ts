@@ -1,4 +1,6 @@
-/** Clients of other stores, against the stores themselves: what a generator wrote, another client reads. */
+/**
+ * Runs the load generator's clients against real third-party stores and reads the data back with a different client.
+ */
 import { utf8Text } from '../base/encodings.ts';
 import { expect, test } from 'vitest';
 import type { NodeInfo } from '../harness/target.ts';
@@ -42,7 +44,7 @@ const subjects = await Promise.all(
 
 for (const { name, subject } of subjects) {
   const missing = typeof subject === 'string' ? ` (skipped: ${subject})` : '';
-  test.skipIf(missing !== '')(`${name} holds what was written${missing}`, async () => {
+  test.skipIf(missing !== '')(`${name} stores the generated writes${missing}`, async () => {
     if (typeof subject === 'string') return;
     const mix = { ...USUAL, keys: 100, writes: 50, rmws: subject.rmws ? 10 : 0, valueBytes: 200 };
     const times = { warmMs: 100, measureMs: 500 };

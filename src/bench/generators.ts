@@ -1,10 +1,10 @@
-/** The generators of load as the one who measures has them: processes that work at the same time. */
+/** Controls the load generator processes, which run concurrently. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { FromGenerator, LoadOrder, LoadReport, ToGenerator } from './load/order.ts';
 
-/** From the order to go until all begin. */
+/** The delay between the start message and the moment at which all generators begin. */
 const START_MS = 20;
 
 export class Generators {
@@ -14,7 +14,7 @@ export class Generators {
     return this.#children.length;
   }
 
-  /** Starts one more. */
+  /** Starts another generator. */
   add(): void {
     const entry = new URL(`./load/main${extname(import.meta.url)}`, import.meta.url);
     const child = fork(fileURLToPath(entry), [], {
@@ -24,7 +24,10 @@ export class Generators {
     this.#children.push(child);
   }
 
-  /** `orders`: one for each. `onStart` hears when all begin. Rejects when one of them fails, or on abort. */
+  /**
+   * Runs one order on each generator and calls `onStart` when they begin. Rejects if a generator fails or the signal
+   * aborts.
+   */
   async run(
     orders: readonly LoadOrder[],
     signal: AbortSignal,
@@ -47,7 +50,7 @@ export class Generators {
   }
 }
 
-/** The next word of a generator. */
+/** Sends a message to a generator and returns its reply. */
 function ask(
   child: ChildProcess,
   message: ToGenerator,
@@ -62,7 +65,7 @@ function ask(
     const hear = (said: FromGenerator): void =>
       over(() => (said.type === 'failed' ? reject(new Error(said.message)) : resolve(said)));
     const gone = (code: number | null): void =>
-      over(() => reject(new Error(`a generator of load ended (${code ?? 'killed'})`)));
+      over(() => reject(new Error(`A load generator exited unexpectedly (${code ?? 'killed'}).`)));
     const stop = (): void => over(() => reject(signal.reason as Error));
     child.on('message', hear).on('exit', gone);
     signal.addEventListener('abort', stop);

@@ -1,4 +1,4 @@
-/** Where stores are measured: it has the generators of load, opens clusters, and takes all of them away again. */
+/** The environment of a benchmark: its abort signal, its progress callback and its cgroup factory. */
 import { availableParallelism } from 'node:os';
 import { duration } from '../base/figures.ts';
 import { Generators } from './generators.ts';
@@ -11,25 +11,25 @@ import { fillStore, type Load, takeTurn, type Turn } from './turn.ts';
 
 export interface Watch {
   readonly signal: AbortSignal;
-  /** Hears of each step. */
+  /** Receives a progress message for each step. */
   readonly tell: (text: string) => void;
   readonly makeGroup: MakeGroup;
 }
 
-/** So many generators are enough for the stores that the rest of the machine can run. */
+/** The maximum number of generators, which is enough to saturate any store running on the remaining cores. */
 const MOST_GENERATORS = Math.max(1, Math.floor(availableParallelism() / 2));
 
-/** What starting a cluster and writing its keys takes, in ms: about. */
+/** The approximate time to start a cluster and load its keys, in ms. */
 const OPEN_MS = 5_000;
 /**
- * Scale of the timers where clusters wait for their turn: five replicas that only say that they are alive use a
- * fifth of a core. No request waits for a timer.
+ * The factor that slows the timers when several clusters take turns, because five idle replicas use a fifth of a core
+ * on heartbeats alone. No request waits on a timer.
  */
 const CALM = 5;
-/** Around each turn. */
+/** The approximate overhead of each turn, in ms. */
 const BETWEEN_MS = 150;
 
-/** How long it takes to have a store ready, and its turns under a load, in ms: about. */
+/** Estimates the time to start and warm up the stores, in ms. */
 export function readyMs(subjects: readonly Subject[]): number {
   return subjects.reduce((sum, { getsFastMs }) => sum + OPEN_MS + getsFastMs, 0);
 }
@@ -57,7 +57,7 @@ export class Lab {
     }
   }
 
-  /** Clusters of so many nodes, all with the keys of the load, until `work` has ended. */
+  /** Starts and loads a cluster for each subject, runs `work`, and destroys the clusters. */
   async withStores<T>(
     subjects: readonly Subject[],
     nodes: number,
@@ -69,7 +69,7 @@ export class Lab {
     const timeScale = subjects.length > 1 ? CALM : 1;
     try {
       for (const subject of subjects) {
-        this.watch.tell(`${subject.name}: ${nodes} replicas start, and get their keys`);
+        this.watch.tell(`${subject.name}: starting ${nodes} replicas and loading keys`);
         const { makeGroup, signal } = this.watch;
         const store = await Store.open(subject, nodes, makeGroup, signal, timeScale);
         stores.push(store);
@@ -82,27 +82,27 @@ export class Lab {
   }
 
   /**
-   * One turn. A generator that is busy all the time gets help, and the turn is taken again; but for one in which
-   * `onStart` does something to the store.
+   * Measures one turn. If the generators were the bottleneck, adds one and repeats the turn, unless `onStart` is given,
+   * because it may have changed the store.
    */
   async turn(store: Store, load: Load, onStart?: () => void): Promise<Turn> {
     for (;;) {
       const turn = await takeTurn(store, load, this.#generators, this.watch.signal, onStart);
       const enough = turn.limit !== 'generators' || this.#generators.count >= MOST_GENERATORS;
       if (enough || onStart !== undefined) return turn;
-      this.watch.tell('the generator of load was busy all the time: one more, and once again');
+      this.watch.tell('the load generators were saturated; adding one and repeating the turn');
       this.#generators.add();
     }
   }
 
-  /** All stores take turns under a load; a row for each. */
+  /** Measures the stores in turn for several rounds and returns one row per store. */
   async rounds(stores: readonly Store[], load: Load, rounds: number): Promise<readonly Row[]> {
     const turns = stores.map((): Turn[] => []);
     for (let round = 1; round <= rounds; round++)
       for (const [i, store] of stores.entries()) {
         const turn = await this.turn(store, load);
         turns[i]?.push(turn);
-        const rate = `${Math.round(turn.perSecond)} a second, p99 ${duration(turn.p99Ms)}`;
+        const rate = `${Math.round(turn.perSecond)} ops/s, p99 ${duration(turn.p99Ms)}`;
         const what = `${store.subject.name}: ${mixText(load.mix)}`;
         this.watch.tell(`${what}, round ${round} of ${rounds}: ${rate}`);
       }
@@ -111,7 +111,7 @@ export class Lab {
     );
   }
 
-  /** Writes the keys, and once lets it run as fast as it can, so that its programs are compiled. */
+  /** Loads the keys and runs one unthrottled turn to warm up the store's JIT compiler. */
   async #prepare(store: Store, load: Load): Promise<void> {
     await fillStore(store, load, this.#generators, this.watch.signal);
     const measureMs = store.subject.getsFastMs;

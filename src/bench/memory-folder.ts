@@ -1,12 +1,12 @@
-/** Where files are that nobody needs on disk: syncing them costs next to nothing, for every store alike. */
+/** Provides a tmpfs directory for data that need not be durable, where fsync is equally cheap for every store. */
 import { existsSync, mkdirSync, rmdirSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Type of the file system whose files are in memory. */
+/** The magic number of tmpfs in `statfs`. */
 const TMPFS = 0x01_02_19_94;
 const SHARED_MEMORY = '/dev/shm';
 
-/** A folder of this user there; undefined: this machine has none. */
+/** Returns this user's directory on tmpfs, or undefined if the machine has no tmpfs. */
 export function memoryFolder(): string | undefined {
   if (!existsSync(SHARED_MEMORY) || statfsSync(SHARED_MEMORY).type !== TMPFS) return undefined;
   const folder = join(SHARED_MEMORY, `hermes-bench-${process.getuid?.() ?? 0}`);
@@ -14,18 +14,18 @@ export function memoryFolder(): string | undefined {
   return folder;
 }
 
-/** Removes it, unless another benchmark uses it. */
+/** Removes the directory unless another benchmark is using it. */
 export function leaveMemory(): void {
   const folder = memoryFolder();
   if (folder === undefined) return;
   try {
     rmdirSync(folder);
   } catch {
-    // Something is in it.
+    // The directory is not empty.
   }
 }
 
-/** Clusters that are opened meanwhile have their files there; undefined: where they always have them. */
+/** Runs `work` with the cluster state in `dir`, or in the default location if `dir` is undefined. */
 export async function withState<T>(folder: string | undefined, work: () => Promise<T>): Promise<T> {
   const before = process.env['HERMES_STATE'];
   if (folder !== undefined) process.env['HERMES_STATE'] = folder;

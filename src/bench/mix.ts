@@ -1,25 +1,25 @@
-/** What clients of a benchmark ask for: shares of reads, writes and read-modify-writes, keys, values. */
+/** The request mix of a benchmark: the proportions of reads, writes and read-modify-writes, and the keys and values. */
 import { basename } from 'node:path';
 import { didYouMean } from '../base/nearest.ts';
 import { UserError } from '../base/user-error.ts';
 
 export interface Mix {
-  /** Percent of the requests. What is left are reads. */
+  /** The percentage of writes. Requests that are neither writes nor read-modify-writes are reads. */
   readonly writes: number;
-  /** Percent that read and change a key in one step. */
+  /** The percentage of atomic read-modify-writes. */
   readonly rmws: number;
   readonly keys: number;
   /**
-   * `uniform`: every key as often as any other. A number: the exponent of Zipf's law. `latest`: writes add
-   * keys, and reads ask by Zipf's law for those that were added last. `recorded`: as `trace` has it.
+   * The key distribution. A number is a Zipf exponent. With `latest`, writes add keys and reads favour the newest by
+   * Zipf's law. With `recorded`, the keys come from `trace`.
    */
   readonly chosen: 'uniform' | 'latest' | 'recorded' | number;
   readonly valueBytes: number;
-  /** File of a recorded sequence, which comes in the place of all that is drawn. */
+  /** The path of a recorded trace that replaces the random requests. */
   readonly trace?: string;
 }
 
-/** As the paper has them, but for the number of keys. */
+/** The mix from the Hermes paper, except for the number of keys. */
 export const USUAL: Mix = {
   writes: 5,
   rmws: 0,
@@ -31,7 +31,7 @@ export const USUAL: Mix = {
 const SKEW = 0.99;
 const YCSB_VALUE = 1000;
 
-/** The core workloads of YCSB that a store of keys and values can serve, by their letters. */
+/** The YCSB core workloads that a key-value store can serve, by name. */
 const YCSB: Readonly<Record<string, Partial<Mix>>> = {
   a: { writes: 50, chosen: SKEW },
   b: { writes: 5, chosen: SKEW },
@@ -40,7 +40,7 @@ const YCSB: Readonly<Record<string, Partial<Mix>>> = {
   f: { writes: 0, rmws: 50, chosen: SKEW },
 };
 
-/** A workload of YCSB: `a`, or `ycsb-a`. Throws a `UserError` on others. */
+/** Returns the mix of a YCSB workload such as `a` or `ycsb-a`. Throws a `UserError` for an unknown one. */
 export function ycsbMix(name: string): Partial<Mix> {
   const letter = name.toLowerCase().replace(/^(ycsb|workload)-?/, '');
   const found = YCSB[letter];
@@ -48,15 +48,15 @@ export function ycsbMix(name: string): Partial<Mix> {
   const names = Object.keys(YCSB);
   throw new UserError(
     letter === 'e'
-      ? 'workload e of YCSB scans ranges of keys, which these stores do not serve.'
-      : `YCSB has no workload "${name}".`,
+      ? 'YCSB workload e requires range scans, which these stores do not support.'
+      : `Unknown YCSB workload "${name}".`,
     `${didYouMean(letter, names)}Choose ${names.join(', ')}.`,
   );
 }
 
-/** `5 % writes, uniform`. */
+/** Describes a mix, for example `5 % writes, uniform`. */
 export function mixText({ writes, rmws, chosen, trace }: Mix): string {
-  if (trace !== undefined) return `${writes + rmws} % updates, as in ${basename(trace)}`;
+  if (trace !== undefined) return `${writes + rmws} % updates, from ${basename(trace)}`;
   const shares = [
     ...(writes > 0 || rmws === 0 ? [`${writes} % writes`] : []),
     ...(rmws > 0 ? [`${rmws} % read-modify-writes`] : []),

@@ -1,18 +1,18 @@
 /**
- * What the paper measured (Katsarakis et al., ASPLOS 2020), to be drawn beside what is measured here: five
- * servers of 20 cores, RDMA, a million keys, values of 32 bytes. Figures 5 and 7; those that its text does not
- * give were read from the drawings.
+ * The results of the Hermes paper (Katsarakis et al., ASPLOS 2020), for comparison with local measurements. The paper
+ * used five 20-core servers, RDMA, a million keys and 32-byte values. The numbers come from its Figures 5 and 7; those
+ * not stated in the text were read from the plots.
  */
 import type { Row } from './row.ts';
 
-/** Millions of requests a second. */
+/** The throughput of each protocol, in millions of requests per second. */
 interface Measured {
   readonly hermes: number;
   readonly craq: number;
   readonly 'zab:local': number;
 }
 
-/** By percent of writes. */
+/** The throughputs by write percentage. */
 type ByWrites = Readonly<Record<number, Measured>>;
 
 const of = (hermes: number, craq: number, zab: number): Measured => ({
@@ -41,7 +41,7 @@ const SKEWED: ByWrites = {
   100: of(127, 22, 15),
 };
 
-/** By number of replicas, then by percent of writes; uniform keys. */
+/** The throughputs with uniform keys, by number of replicas and write percentage. */
 const SIZES: Readonly<Record<number, ByWrites>> = {
   3: { 1: of(512, 464, 132), 20: of(224, 185, 63) },
   7: { 1: of(1091, 882, 199), 20: of(279, 119, 37) },
@@ -50,7 +50,7 @@ const SIZES: Readonly<Record<number, ByWrites>> = {
 export const PAPER_RIVALS = ['craq', 'zab:local'] as const;
 export type PaperRival = (typeof PAPER_RIVALS)[number];
 
-/** How many times as much as the rival Hermes answered in the paper; undefined: it does not say. */
+/** Returns the paper's ratio of Hermes's throughput to a rival's, or undefined if the paper has no such measurement. */
 export function paperRatio(
   rival: PaperRival,
   { nodes, mix }: Pick<Row, 'nodes' | 'mix'>,

@@ -1,24 +1,24 @@
-/** What processes of this machine cost. Linux tells it in /proc; elsewhere nothing is known. */
+/** Reads the CPU usage of processes from /proc. It is unavailable on systems other than Linux. */
 import { readdirSync, readFileSync } from 'node:fs';
 
-/** Clock ticks of /proc are hundredths of a second on every Linux that Node runs on. */
+/** A clock tick in /proc is 10 ms on every Linux that Node supports. */
 const TICK_MS = 10;
 
-/** A process and all that belong to its group: a server that started others. */
+/** Returns the members of a process group, which includes any processes that a server started. */
 export function groupOf(leader: number): number[] {
   const all = readProc(() => readdirSync('/proc').filter((name) => /^\d+$/.test(name))) ?? [];
   const inGroup = all.map(Number).filter((pid) => Number(statOf(pid)?.[2]) === leader);
   return inGroup.length === 0 ? [leader] : inGroup;
 }
 
-/** CPU time that they have used, in ms; undefined: unknown here. */
+/** Returns the CPU time that the processes have used in ms, or undefined if it is unavailable. */
 export function cpuMsOf(pids: readonly number[]): number | undefined {
   const each = pids.map((pid) => statOf(pid)).filter((stat) => stat !== undefined);
   if (each.length === 0) return undefined;
   return each.reduce((sum, stat) => sum + (Number(stat[11]) + Number(stat[12])) * TICK_MS, 0);
 }
 
-/** CPU time that the whole machine has used, in ms; undefined: unknown here. */
+/** Returns the CPU time that the whole machine has used in ms, or undefined if it is unavailable. */
 export function machineCpuMs(): number | undefined {
   const line = readProc(() => readFileSync('/proc/stat', 'utf8').split('\n')[0]);
   if (line === undefined) return undefined;
@@ -29,7 +29,7 @@ export function machineCpuMs(): number | undefined {
   return (user + nice + system + irq + soft) * TICK_MS;
 }
 
-/** The fields behind the name: state, parent, group, …; undefined: it is gone. */
+/** Returns the fields of /proc/PID/stat after the command name, or undefined if the process has exited. */
 function statOf(pid: number): string[] | undefined {
   const stat = readProc(() => readFileSync(`/proc/${pid}/stat`, 'utf8'));
   return stat?.slice(stat.lastIndexOf(')') + 2).split(' ');

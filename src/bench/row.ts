@@ -1,35 +1,35 @@
-/** What was measured of one store under one load, over all rounds. */
+/** Aggregates the measurements of one store under one load over all rounds. */
 import { Histogram } from '../base/histogram.ts';
 import type { Subject } from './subject.ts';
 import type { Limit, Load, Turn } from './turn.ts';
 
-/** The middle one of several, and the ends. */
+/** The median and range of a set of measurements. */
 export interface Spread {
   readonly median: number;
   readonly least: number;
   readonly most: number;
-  /** As they came. */
+  /** The measurements in their original order. */
   readonly all: readonly number[];
 }
 
 export interface Row
   extends Pick<Subject, 'durability' | 'reads'>, Pick<Load, 'mix' | 'clients' | 'depth'> {
-  /** Stores of the same number took turns: only they saw the same machine. */
+  /** Rows with the same session number were measured in turns, under the same machine conditions. */
   readonly session: number;
   readonly store: string;
   readonly nodes: number;
-  /** Open loop: requests a second, or as they were recorded; null: a closed loop. */
+  /** The open-loop rate in requests per second, `recorded` for a trace's timing, or null for a closed loop. */
   readonly rate: number | 'recorded' | null;
-  /** Cores that each node may use; null: as many as there are. */
+  /** The CPU limit of each node in cores, or null if there is no limit. */
   readonly cores: number | null;
   readonly perSecond: Spread;
   readonly p50Ms: Spread;
   readonly p99Ms: Spread;
-  /** Of all rounds together, by percent. */
+  /** The latency percentiles over all rounds. */
   readonly latencyMs: Readonly<Record<string, number>>;
   readonly failed: number;
   readonly error: string | null;
-  /** CPU time by answer, in µs; null: unknown here. */
+  /** The CPU time per response in µs, or null if it is unavailable. */
   readonly cpuUs: { readonly all: number; readonly busiest: number } | null;
   readonly limit: Limit;
 }
@@ -81,7 +81,7 @@ export function spreadOf(values: readonly number[]): Spread {
   return { median: rounded(median(all)), least: Math.min(...all), most: Math.max(...all), all };
 }
 
-/** Of an even number the mean of the two in the middle. */
+/** Returns the median, averaging the two middle values of an even count. */
 export function median(values: readonly number[]): number {
   const sorted = values.toSorted((a, b) => a - b);
   const middle = sorted.length / 2;
@@ -94,7 +94,7 @@ function mostOften<T>(values: readonly T[]): T {
   return values.toSorted((a, b) => times(b) - times(a))[0] as T;
 }
 
-/** Four digits that count. */
+/** Rounds to four significant digits. */
 function rounded(x: number): number {
   return Number(x.toPrecision(4));
 }

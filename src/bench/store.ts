@@ -1,4 +1,4 @@
-/** A cluster under load: where clients find its nodes, what its processes are, how much CPU they may use. */
+/** A cluster under benchmark, with its client addresses, processes and CPU limits. */
 import { nodeName } from '../base/node-name.ts';
 import type { NodeName } from '../base/operation.ts';
 import { inflict, lastingFault, relieve } from '../harness/cluster/supervisor/faults.ts';
@@ -11,7 +11,7 @@ import { memoryFolder, withState } from './memory-folder.ts';
 import { groupOf } from './processes.ts';
 import type { Subject } from './subject.ts';
 
-/** Makes a control group; undefined: this machine has none, and CPU is not shared out. */
+/** A cgroup factory, or undefined if cgroups are unavailable and CPU is not limited. */
 export type MakeGroup = ((name: string) => CpuGroup) | undefined;
 
 export type Victim = 'leader' | 'follower';
@@ -45,7 +45,7 @@ export class Store {
     this.#groups = groups ?? [];
   }
 
-  /** Starts it. What need not be on disk is kept in memory. */
+  /** Starts the cluster. Its files are on tmpfs unless it must sync to disk. */
   static open(
     subject: Subject,
     nodes: number,
@@ -65,7 +65,8 @@ export class Store {
       const system = await processRuntime.open(target, options, () => {}, signal);
       try {
         const holder = await findHolder(name);
-        if (holder === undefined) throw new Error(`the cluster ${name} ended as soon as it was up`);
+        if (holder === undefined)
+          throw new Error(`Cluster ${name} exited immediately after starting.`);
         const infos = (await holder.call('describe', {})).nodes;
         return new Store(subject, target, infos, system, holder, makeGroup);
       } catch (error) {
@@ -75,7 +76,7 @@ export class Store {
     });
   }
 
-  /** Lets each node use so many cores (undefined: all there are). Returns the processes of each. */
+  /** Limits each node to `cores`, or removes the limit if it is undefined. Returns each node's processes. */
   async limit(cores: number | undefined): Promise<readonly (readonly number[])[]> {
     const { nodes } = await this.#holder.call('describe', {});
     const processes = nodes.map(({ pid }) => (pid === null ? [] : groupOf(pid)));
@@ -86,7 +87,7 @@ export class Store {
     return processes;
   }
 
-  /** Who would be killed: the node that leads, where one does; or one that does not. */
+  /** Chooses the node to kill: the leader, if there is one, or a follower. */
   async victim(who: Victim): Promise<NodeName> {
     const leader = await this.#target.leader?.(this.#infos);
     const names = this.#infos.map(({ name }) => name);
@@ -98,7 +99,7 @@ export class Store {
     await inflict(this.#holder, lastingFault({ kind: 'kill', nodes: [node] }));
   }
 
-  /** Starts it again, with as much CPU as before. */
+  /** Restarts a node with its previous CPU limit. */
   async revive(node: NodeName, cores: number | undefined): Promise<void> {
     await relieve(this.#holder, 'kill', node);
     await this.limit(cores);

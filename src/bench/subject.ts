@@ -1,4 +1,4 @@
-/** What is measured: a protocol of our own replicas, or a store of others, in one of its ways of use. */
+/** The subject of a benchmark: a protocol of the built-in store or a third-party store, in one of its modes. */
 import type { Mode } from '../base/mode.ts';
 import { didYouMean } from '../base/nearest.ts';
 import { UserError } from '../base/user-error.ts';
@@ -8,36 +8,36 @@ import { loadProtocol, PROTOCOL_NAMES } from '../kv/protocols/protocols.ts';
 import type { Target } from '../harness/target.ts';
 import type { Speech } from './load/order.ts';
 
-/** Where a write is when its client hears that it is done. */
+/** How durable a write is when it is acknowledged. */
 export type Durability = 'in memory' | 'synced to disk' | 'synced each second' | 'not synced';
 
 export interface Subject {
-  /** As it was asked for: `zab`, `zab:local`. */
+  /** The name given on the command line, such as `zab` or `zab:local`. */
   readonly name: string;
   readonly durability: Durability;
-  /** What its reads promise. */
+  /** The consistency guarantee of its reads. */
   readonly reads: string;
-  /** Can it read and change a key in one step? */
+  /** Whether it supports atomic read-modify-writes. */
   readonly rmws: boolean;
-  /** Of a cluster that has so many nodes all the time. */
+  /** Returns the wire protocol for a cluster in which `nodes` nodes stay up throughout. */
   speech(nodes: number): Speech;
-  /** Clients begin at the first node, since no other one takes writes. */
+  /** Whether clients start at the first node because no other node accepts writes. */
   readonly firstOnly?: boolean;
-  /** How long its programs want to run before they are at their best, in ms. */
+  /** The warm-up time needed to reach peak performance, in ms. */
   readonly getsFastMs: number;
-  /** A new cluster of it. `timeScale`: of the timers of our own replicas. */
+  /** Returns the target for a new cluster. `timeScale` scales the timers of the built-in store. */
   target(timeScale: number): Target;
 }
 
 const GETS_FAST_MS = 1_500;
 
-/** `hermes`, or `zab:local` for a way of use. Throws a `UserError` on what nobody has. */
+/** Resolves a name such as `hermes` or `zab:local`. Throws a `UserError` for an unknown protocol or mode. */
 export function protocolSubject(name: string, sync: boolean): Subject {
   const [asked = '', way] = name.split(':');
   const protocol = loadProtocol(asked);
   if (protocol === undefined)
     throw new UserError(
-      `there is no protocol "${asked}".`,
+      `Unknown protocol "${asked}".`,
       `${didYouMean(asked, PROTOCOL_NAMES)}Choose ${PROTOCOL_NAMES.join(', ')}.`,
     );
   const mode = modeOf(protocol, way) ?? noMode(asked, way, protocol.modes);

@@ -20,7 +20,7 @@ async function read(text: string, name = 'trace.txt') {
   };
 }
 
-test('a request a line, with the time before it or without', async () => {
+test('parses one request per line, with or without a timestamp', async () => {
   const asked = [
     [READ, 'user:17', 0],
     [WRITE, 'user:17', 120],
@@ -36,7 +36,7 @@ test('a request a line, with the time before it or without', async () => {
   });
 });
 
-test('what redis-cli MONITOR prints', async () => {
+test('parses the output of redis-cli MONITOR', async () => {
   const lines = [
     'OK',
     '1339518083.107412 [0 127.0.0.1:60866] "SET" "a \\"b\\"" "x\\x00y\\n"',
@@ -53,18 +53,20 @@ test('what redis-cli MONITOR prints', async () => {
   expect(found.skipped).toBe(2);
 });
 
-test('a history that was recorded', async () => {
+test('parses a recorded history', async () => {
   const trace = await readTrace('histories/examples/valid.jsonl');
   expect(trace.kinds.length).toBeGreaterThan(10);
   expect(trace.times?.at(-1)).toBeGreaterThan(0);
 });
 
-test('what is no request is named with its line', async () => {
-  await expect(read('GET a\nGET\n')).rejects.toThrow('trace.txt, line 2: "GET" is no request');
-  await expect(read('# nothing\n')).rejects.toThrow('holds no request');
+test('reports the line number of an invalid request', async () => {
+  await expect(read('GET a\nGET\n')).rejects.toThrow(
+    'trace.txt, line 2: "GET" is not a valid request',
+  );
+  await expect(read('# nothing\n')).rejects.toThrow('contains no reads or writes');
 });
 
-test('several generators share a sequence, none of it twice', async () => {
+test('splits a trace among generators without duplicates', async () => {
   const path = join(dir, 'all.txt');
   await writeFile(path, Array.from({ length: 7 }, (_, i) => `${i} GET k${i}`).join('\n'));
   const all = await readTrace(path);

@@ -1,6 +1,6 @@
 /**
- * A recorded sequence of requests, to be asked for again: a request a line, what `redis-cli MONITOR` prints, or
- * any history that `hermes check` reads.
+ * A recorded sequence of requests to replay. It is read from a file with one request per line, from the output of
+ * `redis-cli MONITOR`, or from any history that `hermes check` accepts.
  */
 import { basename } from 'node:path';
 import { UserError } from '../base/user-error.ts';
@@ -10,15 +10,15 @@ import { readHistory } from '../history/read.ts';
 import { READ, type Requests, RMW, WRITE } from './load/requests.ts';
 
 export interface Trace extends Requests {
-  /** Bytes of each value; 0: it is read. */
+  /** The size of each value in bytes, or 0 for a read. */
   readonly sizes: Uint32Array;
-  /** When each was asked for, in ms since the first; undefined: nobody noted it. */
+  /** The time of each request in ms since the first, or undefined if the trace has no timestamps. */
   readonly times: Float64Array | undefined;
-  /** Lines that ask for something else than the value of a key. */
+  /** The number of commands skipped because they do not read or write a key. */
   readonly skipped: number;
 }
 
-/** How a command is asked for again. Updates of a value are read-modify-writes, whatever they compute. */
+/** The request kind that replays each command. Any update of an existing value becomes a read-modify-write. */
 const KINDS: ReadonlyMap<string, number> = new Map([
   ...['get', 'strlen', 'exists', 'getrange', 'read'].map((name) => [name, READ] as const),
   ...['set', 'setex', 'psetex', 'write'].map((name) => [name, WRITE] as const),
@@ -27,11 +27,11 @@ const KINDS: ReadonlyMap<string, number> = new Map([
   ),
 ]);
 
-/** Of a value whose size nobody noted. */
+/** The value size to use when the trace does not record one. */
 const USUAL_BYTES = 32;
 const NEWLINE = 10;
 
-/** Throws a `UserError` that names the line. */
+/** Reads a trace. Throws a `UserError` with the line number if it is invalid. */
 export async function readTrace(path: string): Promise<Trace> {
   const trace = new Builder();
   let begin: string | undefined;
@@ -56,9 +56,9 @@ function isHistory(begin: string, path: string): boolean {
   return /^[{[]/.test(begin) || /\.[ct]sv(\.gz)?$/.test(path);
 }
 
-/** `[seconds] command key [bytes]` */
+/** Matches `[seconds] command key [bytes]`. */
 const OWN = /^(?:(\d+(?:\.\d+)?)\s+)?([a-z]+)\s+(\S+)(?:\s+(\d+))?$/i;
-/** `1339518083.107412 [0 127.0.0.1:60866] "set" "key" "value"` */
+/** Matches a MONITOR line such as `1339518083.107412 [0 127.0.0.1:60866] "set" "key" "value"`. */
 const MONITORED =
   /^(\d+\.\d+) \[\d+ [^\]]+\] "(\w+)"(?: "((?:[^"\\]|\\.)*)")?((?: "(?:[^"\\]|\\.)*")*)$/;
 
@@ -85,8 +85,8 @@ class Builder {
     const [, time, command, key, bytes] = OWN.exec(line) ?? [];
     if (command === undefined || !KINDS.has(command.toLowerCase()))
       throw new UserError(
-        `${where}: "${line.slice(0, 60)}" is no request.`,
-        'One a line, with the seconds before it if they are known: 0.25 SET user:17 120',
+        `${where}: "${line.slice(0, 60)}" is not a valid request.`,
+        'Expected one request per line, with an optional time in seconds: 0.25 SET user:17 120',
       );
     this.#add(command, key, bytes === undefined ? undefined : Number(bytes), Number(time));
   }
@@ -113,7 +113,10 @@ class Builder {
 
   finish(path: string): Trace {
     if (this.#kinds.length === 0)
-      throw new UserError(`${path} holds no request of a key.`, 'One a line: SET user:17 120');
+      throw new UserError(
+        `${path} contains no reads or writes.`,
+        'Expected one request per line, such as: SET user:17 120',
+      );
     const first = this.#times[0] as number;
     const timed = this.#times.every((time, i) => time >= (this.#times[i - 1] ?? first));
     const names = [...this.#numbers.keys()].map((name) => Buffer.from(name));
@@ -130,7 +133,7 @@ class Builder {
   }
 }
 
-/** Of a text as MONITOR writes it: `\x00` and `\n` are one byte. */
+/** Returns the byte length of a string as MONITOR escapes it, where `\x00` or `\n` stands for one byte. */
 function byteLength(written: string): number {
   return written.replace(/\\x[0-9a-f]{2}|\\./gi, '.').length;
 }

@@ -1,4 +1,4 @@
-/** One turn of a store under load: what its clients got, what it cost, and what kept it from more. */
+/** The load for one turn, which measures a store's throughput, latency, CPU cost and bottleneck. */
 import { availableParallelism } from 'node:os';
 import { Histogram } from '../base/histogram.ts';
 import type { Generators } from './generators.ts';
@@ -10,15 +10,15 @@ import type { Store } from './store.ts';
 
 export interface Load {
   readonly mix: Mix;
-  /** Connections in all, spread evenly over the nodes. */
+  /** The total number of connections, spread evenly over the nodes. */
   readonly clients: number;
-  /** Open requests of each. */
+  /** The number of requests in flight per connection. */
   readonly depth: number;
-  /** Open loop: requests a second, over all clients; undefined: a closed loop. */
+  /** The total open-loop rate in requests per second, or undefined for a closed loop. */
   readonly rate: number | 'recorded' | undefined;
-  /** Cores that each node may use; undefined: as many as there are. */
+  /** The CPU limit of each node in cores, or undefined for no limit. */
   readonly cores: number | undefined;
-  /** Nodes that will be lost: no write waits for so many. */
+  /** The number of nodes that will be killed, which writes must not wait for. */
   readonly losses?: number;
   readonly warmMs: number;
   readonly measureMs: number;
@@ -31,14 +31,14 @@ export interface Turn {
   readonly failed: number;
   readonly error: string | undefined;
   readonly latency: Histogram;
-  /** Answers of each `STEP_MS`. */
+  /** The number of responses in each interval of `STEP_MS`. */
   readonly steps: readonly number[];
-  /** CPU time by answer, in µs: of all nodes, and of the one that used most; undefined: unknown here. */
+  /** The CPU time per response in µs, for all nodes and for the busiest one, if it is available. */
   readonly cpuUs: { readonly all: number; readonly busiest: number } | undefined;
   readonly limit: Limit;
 }
 
-/** What kept a store from answering more. `clients`: nothing did, they asked for no more. */
+/** The bottleneck of a turn. `clients` means that nothing was saturated and the clients offered no more load. */
 export type Limit = 'replicas' | 'generators' | 'machine' | 'clients';
 
 const BUSY = 0.92;
@@ -87,7 +87,7 @@ function ordersFor(
     speech: subject.speech(nodes.length - losses),
     mix,
     nodes,
-    // Neighbours go to different nodes: so each generator has some of all.
+    // Adjacent connections go to different nodes, so each generator covers all of them.
     lines: lines.slice((clients * share) / shares, (clients * (share + 1)) / shares),
     depth,
     rate: typeof rate === 'number' ? rate / shares : rate,
@@ -97,7 +97,7 @@ function ordersFor(
   }));
 }
 
-/** CPU time up to a moment, in ms: of each node, and of the whole machine; undefined: unknown here. */
+/** A sample of the cumulative CPU time of each node and of the machine, in ms, where it is available. */
 interface CpuTime {
   readonly atMs: number;
   readonly nodes: readonly (number | undefined)[];
@@ -108,7 +108,7 @@ function cpuTimeOf(nodes: readonly (readonly number[])[]): CpuTime {
   return { atMs: performance.now(), nodes: nodes.map(cpuMsOf), machine: machineCpuMs() };
 }
 
-/** Cores in use between two moments: by each node, and by the whole machine. */
+/** Returns the average cores used by each node and by the machine between two samples. */
 function coresBetween([from, to]: readonly CpuTime[]) {
   if (from?.machine === undefined || to?.machine === undefined) return undefined;
   const ms = to.atMs - from.atMs;
@@ -146,7 +146,7 @@ function summed(reports: readonly LoadReport[], cpu: readonly CpuTime[], load: L
   };
 }
 
-/** `nodes`: the share of its CPU that each used. */
+/** Finds the bottleneck. `nodes` holds the fraction of its CPU limit that each node used. */
 function limitOf(reports: readonly LoadReport[], nodes: readonly number[], machine = 0): Limit {
   if (nodes.some((used) => used >= BUSY)) return 'replicas';
   if (reports.some(({ busy }) => busy >= BUSY)) return 'generators';

@@ -3,17 +3,20 @@ import { random } from '../base/random.ts';
 import { beyond, chanceOf } from './welch.ts';
 
 test.each([
-  // Quantiles from the tables of Student's distribution, both tails.
+  // These are two-tailed critical values from tables of Student's t-distribution.
   [12.706, 1, 0.05],
   [4.303, 2, 0.05],
   [2.306, 8, 0.05],
   [3.355, 8, 0.01],
   [1.9623, 1000, 0.05],
-])('beyond %f with %i degrees of freedom lies %f', (t, freedom, expected) => {
-  expect(beyond(t, freedom)).toBeCloseTo(expected, 4);
-});
+])(
+  't = %f with %i degrees of freedom has a two-tailed probability of %f',
+  (t, freedom, expected) => {
+    expect(beyond(t, freedom)).toBeCloseTo(expected, 4);
+  },
+);
 
-test('as often as a slow twin finds means so far apart when it deals the values anew', () => {
+test('agrees with a permutation test', () => {
   const draw = random(1);
   const sample = (shift: number): number[] =>
     Array.from({ length: 12 }, () => shift + draw.next() / 2 ** 32);
@@ -30,7 +33,7 @@ test('as often as a slow twin finds means so far apart when it deals the values 
   }
 });
 
-test('one value has no spread, and equal ones have none', () => {
+test('handles a single value and samples with zero variance', () => {
   expect(chanceOf([1], [1, 2])).toBeUndefined();
   expect(chanceOf([1, 1], [1, 1])).toBe(1);
   expect(chanceOf([1, 1], [2, 2])).toBe(0);

@@ -1,9 +1,6 @@
-/** Welch's t-test: may two small samples of different spread come from the same mean? */
+/** Welch's t-test for the means of two small samples with unequal variances. */
 
-/**
- * How likely means lie at least so far apart by chance, 0 to 1. Undefined: a sample has fewer than two values,
- * which say nothing of their spread.
- */
+/** Returns the two-tailed p-value, or undefined if a sample has fewer than two values and thus no variance estimate. */
 export function chanceOf(a: readonly number[], b: readonly number[]): number | undefined {
   if (a.length < 2 || b.length < 2) return undefined;
   const [one, other] = [a, b].map(momentsOf) as [Moments, Moments];
@@ -17,7 +14,7 @@ export function chanceOf(a: readonly number[], b: readonly number[]): number | u
 
 interface Moments {
   readonly mean: number;
-  /** Variance of the mean. */
+  /** The variance of the mean. */
   readonly error: number;
 }
 
@@ -28,8 +25,8 @@ function momentsOf(values: readonly number[]): Moments {
 }
 
 /**
- * Both tails of Student's distribution beyond t. With t = √freedom · tan θ its density becomes a power of the
- * cosine, which a sum over small steps gives to many digits.
+ * Returns the two-tailed probability of Student's t-distribution beyond `t`. Substituting t = √ν · tan θ turns the
+ * density into a power of the cosine, which Simpson's rule integrates accurately.
  */
 export function beyond(t: number, freedom: number): number {
   const end = Math.PI / 2;

@@ -1,6 +1,5 @@
 /**
- * The public challenges on distributed systems by Fly.io (https://fly.io/dist-sys), by their numbers: the flags of
- * each, and the limits that it sets beside being valid.
+ * Fly.io's distributed systems challenges (https://fly.io/dist-sys), each with its flags and its performance limits.
  */
 import { UserError } from '../base/user-error.ts';
 
@@ -8,13 +7,13 @@ export interface Limit {
   readonly name: string;
   readonly below: number;
   readonly unit: string;
-  /** Where the value stands in the results. */
+  /** The path of the value in the results. */
   readonly path: readonly (string | number)[];
 }
 
 export interface Challenge {
   readonly title: string;
-  /** By name. */
+  /** The flag values by name. */
   readonly flags: ReadonlyMap<string, string>;
   readonly limits: readonly Limit[];
 }
@@ -34,7 +33,7 @@ function efficient(messages: number, median: number, highest: number): Limit[] {
       path: ['net', 'servers', 'msgs-per-op'],
     },
     latency('median latency', 0.5, median),
-    latency('highest latency', 1, highest),
+    latency('maximum latency', 1, highest),
   ];
 }
 
@@ -92,15 +91,15 @@ export const CHALLENGES: Readonly<Record<string, Challenge>> = {
   ),
 };
 
-/** Throws a `UserError` that names them all. */
+/** Returns a challenge by its number. Throws a `UserError` that lists all challenges if it is unknown. */
 export function challengeNamed(name: string): Challenge {
   const found = CHALLENGES[name.toLowerCase()];
   if (found !== undefined) return found;
   const all = Object.entries(CHALLENGES).map(([number, { title }]) => `${number} ${title}`);
-  throw new UserError(`There is no challenge "${name}".`, `There are: ${all.join('; ')}.`);
+  throw new UserError(`Unknown challenge "${name}".`, `Available challenges: ${all.join('; ')}.`);
 }
 
-/** The flags of a challenge as words, without those that were typed. */
+/** Returns a challenge's flags as arguments, omitting those that the user set. */
 export function flagsBeside({ flags }: Challenge, typed: ReadonlySet<string>): string[] {
   return [...flags].flatMap(([name, value]) => (typed.has(name) ? [] : [`--${name}`, value]));
 }
@@ -110,7 +109,7 @@ export interface Measured extends Limit {
   readonly passed: boolean;
 }
 
-/** What a test reached of what a challenge asks. */
+/** Compares a test's results with the limits of a challenge. */
 export function measured({ limits }: Challenge, document: unknown): Measured[] {
   return limits.map((limit) => {
     const value = limit.path.reduce<unknown>(

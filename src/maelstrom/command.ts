@@ -1,4 +1,4 @@
-/** What the commands print: a line that moves while a test runs, and the results at its end. */
+/** The functions that the Maelstrom commands use, including their progress line and final output. */
 import { lettersOf } from './explain/matter.ts';
 import { type RunFacts, remarksText, whyText } from './explain/told.ts';
 import { readJournal, trafficOf } from './network/journal.ts';
@@ -16,13 +16,13 @@ export { findTest } from './store/find-test.ts';
 export { readTest, writeResults } from './store/stored-test.ts';
 export { testOptions } from './test-flags.ts';
 
-/** Judges a stored test anew. */
+/** Checks a stored test again. */
 export async function analyze(stored: StoredTest): Promise<Judged> {
   const record = await readJournal(stored.folder);
   return judgeTest({ ...stored, traffic: trafficOf(record) });
 }
 
-/** Results as Maelstrom prints them, then what they mean. */
+/** Formats the results as Maelstrom prints them, followed by an explanation. */
 export async function endText(
   judged: Judged,
   { folder, facts, again }: { folder: string; facts?: RunFacts; again?: string },
@@ -34,7 +34,7 @@ export async function endText(
     '',
     whyText(judged, letters),
     ...remarks.map((remark) => `Note: ${remark}`),
-    `Files: ${folder}   Open play.html there to watch the messages.`,
+    `Results: ${folder}   Open play.html there to watch the messages.`,
     ...(again === undefined ? [] : [again]),
     '',
   ]
@@ -44,17 +44,17 @@ export async function endText(
 
 export interface LiveLine {
   show(at: Progress): void;
-  /** Anything else that moves. */
+  /** Shows arbitrary progress text. */
   say(text: string): void;
-  /** Something to read, above the line. */
+  /** Prints a permanent message above the progress line. */
   note(text: string): void;
   close(): void;
 }
 
-/** Between two lines where nothing can be overwritten, ms. */
+/** The interval between progress lines when the output is not a terminal, in ms. */
 const EVERY_MS = 5000;
 
-/** One line that is written over on a terminal; elsewhere a line every few seconds. */
+/** Returns a progress line that is redrawn on a terminal and printed every few seconds elsewhere. */
 export function liveLine(out: NodeJS.WriteStream): LiveLine {
   let last = -Infinity;
   let phase = '';

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { DEMOS, type Outcome, exitCodeOf, outcomesText } from './demos.ts';
 import { WORKLOADS } from './workloads/workloads.ts';
 
-test('every workload has a program', () => {
+test('has an example node for every workload', () => {
   expect(DEMOS.map(({ workload }) => workload).toSorted()).toEqual(
     WORKLOADS.map(({ name }) => name).toSorted(),
   );
@@ -15,11 +15,11 @@ test.each<[Outcome[], number]>([
   [['successes', 'failures'], 1],
   [['failures', 'unknown'], 2],
   [['unknown', 'crashed', 'failures'], 255],
-])('%s end with %i', (outcomes, code) => {
+])('outcomes %s give exit code %i', (outcomes, code) => {
   expect(exitCodeOf(new Map(outcomes.map((outcome, i) => [`${i}`, outcome])))).toBe(code);
 });
 
-test('tests are listed by what became of them, and counted', () => {
+test('lists and counts the tests by outcome', () => {
   const text = outcomesText(
     new Map<string, Outcome>([
       ['store/a', 'failures'],

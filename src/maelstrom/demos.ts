@@ -1,8 +1,8 @@
-/** Programs that come with hermes, one test for each workload: the sources are in `examples/maelstrom`. */
+/** The demo tests, one per workload, which use the nodes in `examples/maelstrom`. */
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** Workloads, and the programs that serve them. */
+/** The example node for each workload. */
 const PROGRAMS = {
   echo: 'echo',
   'unique-ids': 'unique-ids',
@@ -18,7 +18,7 @@ const PROGRAMS = {
 
 export interface Demo {
   readonly workload: string;
-  /** Node, which runs on every machine that has hermes, and the program. */
+  /** The Node executable, which is available wherever hermes runs. The script is passed in `args`. */
   readonly bin: string;
   readonly args: readonly string[];
 }
@@ -38,7 +38,7 @@ const HEADS: Readonly<Record<Outcome, string>> = {
   failures: 'Failed',
 };
 
-/** Folders by what became of the tests, then how many of each, as Jepsen lists them. */
+/** Lists the test directories by outcome, followed by the counts, in Jepsen's format. */
 export function outcomesText(outcomes: ReadonlyMap<string, Outcome>): string {
   const kinds = Object.keys(HEADS) as Outcome[];
   const of = (kind: Outcome): string[] =>
@@ -49,7 +49,7 @@ export function outcomesText(outcomes: ReadonlyMap<string, Outcome>): string {
   return [...lists, ...kinds.map((kind) => `${of(kind).length} ${kind}`)].join('\n');
 }
 
-/** Crashed outranks unknown outranks failed. */
+/** Returns the exit code. A crash takes precedence over an unknown verdict, which takes precedence over a failure. */
 export function exitCodeOf(outcomes: ReadonlyMap<string, Outcome>): number {
   const all = new Set(outcomes.values());
   return all.has('crashed') ? 255 : all.has('unknown') ? 2 : all.has('failures') ? 1 : 0;

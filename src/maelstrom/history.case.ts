@@ -1,7 +1,7 @@
-/** Histories for tests, written short. */
+/** Compact builders for test histories. */
 import type { TestEvent } from './history.ts';
 
-/** `[process, f, value asked, what became of it]`; times rise by 1 ms an event, in the order of the lists. */
+/** An operation as `[process, f, value, completion]`. Events are 1 ms apart, in list order. */
 export type Op = readonly [
   process: number,
   f: string,
@@ -9,7 +9,7 @@ export type Op = readonly [
   ending: 'fail' | 'info' | { readonly ok: unknown; readonly final?: true },
 ];
 
-/** One operation after the other. */
+/** Builds a history in which no operations overlap. */
 export function sequential(ops: readonly Op[]): TestEvent[] {
   return overlapping(ops.flatMap((op, i) => [['invoke', i, op] as const, ['end', i, op] as const]));
 }

@@ -1,31 +1,31 @@
 /**
- * What clients asked and were told, in Jepsen's terms: an invocation, then `ok` (it happened), `fail` (it did
- * not) or `info` (nobody knows, and the client goes on under a new process number).
+ * A Jepsen-style history. Each invocation is followed by `ok` (it took effect), `fail` (it did not) or `info` (it is
+ * indeterminate, and the client continues as a new process).
  */
 
-/** An operation before anybody carries it out. */
+/** An operation that has not been invoked yet. */
 export interface Invocation {
   readonly f: string;
   readonly value: unknown;
-  /** One of the reads at the end, when the network is whole again. */
+  /** Marks a final read, which is made after the network has healed. */
   readonly final?: true;
-  /** Kafka: begin at the first offset of each key. */
+  /** Makes a Kafka consumer start at the first offset of each key. */
   readonly seekToBeginning?: true;
 }
 
 export interface TestEvent extends Invocation {
   readonly index: number;
-  /** Nanoseconds since the test began. */
+  /** The time in ns since the test began. */
   readonly time: number;
   readonly process: number | 'nemesis';
   readonly type: 'invoke' | 'ok' | 'fail' | 'info';
-  /** Of a completion: the index of its invocation. */
+  /** For a completion, the index of its invocation. */
   readonly of?: number;
   readonly node?: string;
-  /** Name of the client on the network. */
+  /** The client's name on the network. */
   readonly via?: string;
-  /** Why it failed: a word, or the name of the error and its text. */
+  /** The error, as a keyword or as its name and text. */
   readonly error?: string | readonly [string, string | null];
-  /** What was wrong with an answer that does not have the form that it must have. */
+  /** A description of a malformed response. */
   readonly exception?: string;
 }

@@ -1,6 +1,6 @@
 /**
- * Keeps clients at work: requests come at random distances, and go to a client that is free. The k-th request is
- * drawn from the seed and its number alone.
+ * Drives the workload. Requests are scheduled at random intervals and assigned to idle clients. The k-th request
+ * depends only on the seed and k.
  */
 import { setTimeout } from 'node:timers/promises';
 import type { Random } from '../base/random.ts';
@@ -13,20 +13,20 @@ export interface LoadOptions {
   readonly random: Random;
   readonly workers: readonly Worker[];
   readonly requests: Requests;
-  /** Per second. */
+  /** The number of requests per second. */
   readonly rate: number;
   readonly limitS: number;
-  /** Ends it early. */
+  /** Stops the workload early. */
   readonly signal: AbortSignal;
 }
 
-/** Requests that were due, and those for which a client was free in time. */
+/** The number of requests that were scheduled and the number that were actually sent. */
 export interface Load {
   readonly due: number;
   readonly made: number;
 }
 
-/** Resolves when time is up and every client has its last answer. */
+/** Resolves when the time limit has passed and every request has completed. */
 export async function drive({
   random,
   workers,
@@ -75,11 +75,11 @@ export async function drive({
 
 export interface PlannedLoadOptions extends Pick<LoadOptions, 'workers' | 'requests' | 'signal'> {
   readonly plan: readonly PlannedRequest[];
-  /** Not over before, ms: the faults last so long. */
+  /** The minimum duration in ms, which covers all planned faults. */
   readonly until: number;
 }
 
-/** Requests that are settled: each client makes its own one after the other, none before its time. */
+/** Runs a fixed plan. Each client sends its requests sequentially, none before its scheduled time. */
 export async function drivePlanned({
   workers,
   requests,
@@ -107,7 +107,7 @@ export async function drivePlanned({
   return { due: plan.length, made };
 }
 
-/** Resolves after so many milliseconds, or when the signal comes. */
+/** Resolves after `ms` milliseconds or when the signal aborts. */
 export async function pause(ms: number, signal: AbortSignal): Promise<void> {
   await setTimeout(ms, undefined, { signal }).catch(() => {});
 }

@@ -1,4 +1,4 @@
-/** Carries out what was drawn: cuts links, kills and pauses nodes, and takes it all back in the end. */
+/** Injects the planned partitions, kills and pauses, and heals them all at the end. */
 import type { Random } from '../base/random.ts';
 import type { TestEvent } from './history.ts';
 import type { Network } from './network/network.ts';
@@ -6,7 +6,7 @@ import { type Cut, drawCuts, drawSteps } from './network/partitions.ts';
 import type { Nodes } from './nodes/nodes.ts';
 import type { NemesisKind, TestOptions } from './test-options.ts';
 
-/** Something that lasts from `at` to `until`, in milliseconds since the first request. */
+/** A fault that lasts from `at` to `until`, in ms since the first request. */
 export type PlannedFault =
   | ({ readonly fault: 'partition' } & Cut)
   | {
@@ -43,7 +43,7 @@ export class Nemesis {
   readonly #o: NemesisOptions;
   readonly #timers: NodeJS.Timeout[] = [];
   readonly #on = new Set<PlannedFault>();
-  /** Kills and restarts, one after the other. */
+  /** The queue that serializes kills and restarts. */
   #work: Promise<void> = Promise.resolve();
 
   constructor(options: NemesisOptions) {
@@ -57,7 +57,7 @@ export class Nemesis {
     }
   }
 
-  /** Nothing more begins; what is on ends. */
+  /** Cancels the pending faults and heals the active ones. */
   async finish(): Promise<void> {
     for (const timer of this.#timers) clearTimeout(timer);
     for (const fault of this.#on) this.#end(fault);
@@ -95,7 +95,7 @@ export class Nemesis {
 
   #then(next: () => Promise<void>): void {
     this.#work = this.#work.then(next);
-    // `finish` hears of a failure; until then it is no unhandled one.
+    // `finish` reports a failure later; this prevents an unhandled rejection in the meantime.
     this.#work.catch(() => {});
   }
 

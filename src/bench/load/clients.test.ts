@@ -18,11 +18,11 @@ afterEach(() => {
 });
 
 interface Pausing extends Address {
-  /** Time from its first request to the middle of the pause as it was, in ms. */
+  /** The time from the first request to the middle of the actual pause, in ms. */
   middleMs: number;
 }
 
-/** A server that answers everything at once, but for a pause that begins after `atMs` of its first request. */
+/** Starts a server that responds immediately, except during a pause that begins `atMs` after its first request. */
 async function pausing(atMs: number): Promise<Pausing> {
   let [began, silent] = [0, false];
   const address = { host: '127.0.0.1', port: 0, middleMs: 0 };
@@ -84,7 +84,7 @@ function percentile(report: LoadReport, percent: number): number {
   return latency.percentile(percent) / 1e6;
 }
 
-/** Latencies of a schedule one by one: who is due in the pause waits for its end. */
+/** Computes the expected latencies directly: a request scheduled during the pause waits until it ends. */
 function slowTwin(rate: number, pauseAtMs: number): number[] {
   const all = Array.from({ length: (rate * MEASURE_MS) / 1000 }, (_, i) => (i * 1000) / rate);
   const end = pauseAtMs + PAUSE_MS;
@@ -93,11 +93,11 @@ function slowTwin(rate: number, pauseAtMs: number): number[] {
     .toSorted((a, b) => a - b);
 }
 
-test('open loop: who falls due while the store stands still has waited since then', async () => {
+test('open loop: measures latency from the scheduled time when the store stalls', async () => {
   const rate = 1000;
   const report = await asked(await pausing(200), { rate });
   const expected = slowTwin(rate, 200);
-  // The machine may add to it, never take away: but for the steps of histogram and timers.
+  // A slow machine can only add latency, so the lower bound allows only for histogram and timer resolution.
   for (const percent of [80, 90, 99]) {
     const exact = expected[Math.ceil((expected.length * percent) / 100) - 1] as number;
     expect(percentile(report, percent)).toBeGreaterThan(exact * 0.9 - 5);
@@ -106,14 +106,14 @@ test('open loop: who falls due while the store stands still has waited since the
   expect(report.failed).toBe(0);
 });
 
-test('closed loop: the same pause is seen by the few who were asking, and by no others', async () => {
+test('closed loop: only the requests in flight observe the pause', async () => {
   const report = await asked(await pausing(200), {});
   const slow = report.latency.count * (1 - slowShare(report));
   expect(slow).toBeLessThanOrEqual(4.5);
   expect(report.latency.max / 1e6).toBeGreaterThan(PAUSE_MS * 0.9);
 });
 
-/** The share that was answered within most of the pause. */
+/** Returns the fraction of requests that took most of the pause to complete. */
 function slowShare(report: LoadReport): number {
   let [low, high] = [0, 100];
   for (let i = 0; i < 40; i++) {
@@ -124,19 +124,19 @@ function slowShare(report: LoadReport): number {
   return low / 100;
 }
 
-test('what is not answered at all counts as late as it is', async () => {
+test('counts a request without a response at its latency so far', async () => {
   const report = await asked(await pausing(500), { rate: 100, depth: 1 });
   expect(report.latency.count).toBeGreaterThanOrEqual(99);
   expect(report.answered).toBeLessThanOrEqual(100);
 });
 
-test('answers over time add up to all answers', async () => {
+test('the response counts per interval add up to the total', async () => {
   const server = await pausing(400);
   const report = await asked(server, {});
   const steps = [...report.steps];
   expect(steps).toHaveLength(100);
   expect(steps.reduce((sum, each) => sum + each, 0)).toBe(report.answered);
-  // The pause, less a step at either end and what a busy machine shifts.
+  // Exclude one interval at each end of the pause, plus a margin for a busy machine.
   const middle = Math.round(server.middleMs / STEP_MS);
   expect(
     steps.slice(middle - 10, middle + 10).filter((each) => each > 0).length,

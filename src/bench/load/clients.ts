@@ -1,7 +1,7 @@
 /**
- * The clients of one generator. Closed loop: whoever has an answer asks again at once, so that each connection
- * always has as many open requests as it may. Open loop: requests fall due on a schedule; one that finds no
- * free client waits, and that is part of its latency.
+ * The clients of one load generator. In a closed loop, each response triggers the next request, so every connection
+ * stays at its pipeline depth. In an open loop, requests follow a schedule, and time spent waiting for a free
+ * connection counts as latency.
  */
 import { performance } from 'node:perf_hooks';
 import { DueTimes, type Line, type Listener } from './line.ts';
@@ -11,26 +11,26 @@ import { type Pace, recorded, steady } from './pace.ts';
 import { Record } from './record.ts';
 import type { Requests } from './requests.ts';
 
-/** After a refusal, and between two tries to connect. */
+/** The backoff after an error response and between connection attempts. */
 const REST_MS = 10;
-/** For answers to what was asked at the very end. */
+/** How long to wait for outstanding responses at the end of a run. */
 const DRAIN_MS = 1000;
 
 export class Clients implements Listener {
   readonly #order: LoadOrder;
   readonly #requests: Requests;
   readonly #lines: readonly Line[];
-  /** Due, and no client was free. */
+  /** The scheduled times of the requests that are waiting for a free connection. */
   readonly #late = new DueTimes(1024);
   readonly #pace: Pace | undefined;
   #record = new Record(0, 0);
-  /** The request that comes next, and the connection that is asked first. */
+  /** The index of the next request and of the next connection to try. */
   #next = 0;
   #turn = 0;
-  /** Until when requests are made. */
+  /** The time at which clients stop sending requests. */
   #endMs = 0;
   #now = 0;
-  /** Is `#now` that of this turn? */
+  /** Whether `#now` has been read in this event-loop turn. */
   #looked = false;
   #over = false;
 
@@ -50,7 +50,7 @@ export class Clients implements Listener {
     await this.#pace?.ready;
   }
 
-  /** Asks from now on for `warmMs`, then is measured for `measureMs`. */
+  /** Warms up for `warmMs`, then measures for `measureMs`. */
   async run(warmMs: number, measureMs: number): Promise<LoadReport> {
     const from = performance.now() + warmMs;
     this.#endMs = from + measureMs;
@@ -87,7 +87,7 @@ export class Clients implements Listener {
     this.#looked = false;
   }
 
-  /** Its clients go on at another node, as those of a library do. */
+  /** Reconnects to another node, as a client library would. */
   lost(line: Line, why: string, open: number): void {
     if (this.#over) return;
     if (open > 0) this.#record.failed(why, performance.now(), open);
@@ -108,7 +108,7 @@ export class Clients implements Listener {
     );
   }
 
-  /** The next client that may ask takes it. */
+  /** Sends a scheduled request on the next connection with spare capacity, or queues it. */
   #fallDue(due: number): void {
     if (due >= this.#endMs) return;
     const lines = this.#lines;
@@ -142,7 +142,7 @@ export class Clients implements Listener {
     if (++this.#next === this.#requests.kinds.length) this.#next = 0;
   }
 
-  /** Waits for the last answers; what has none then counts as late as it is. */
+  /** Waits for outstanding responses. Requests that still have none are recorded with their latency so far. */
   async #drained(): Promise<void> {
     for (const line of this.#lines) line.flush();
     const end = performance.now() + DRAIN_MS;
@@ -165,7 +165,7 @@ export class Clients implements Listener {
 
 function paceOf({ rate }: LoadOrder, { times }: Requests): Pace | undefined {
   if (rate !== 'recorded') return rate === undefined ? undefined : steady(rate);
-  if (times === undefined) throw new Error('the sequence has no times');
+  if (times === undefined) throw new Error('The trace has no timestamps.');
   return recorded(times);
 }
 

@@ -14,8 +14,8 @@ const requests = {
 
 test.each([
   [':2', undefined],
-  [':1', 'only 1 replicas had it in time'],
-])('writes count with the answer to one WAIT for all of them: %s', async (copies, error) => {
+  [':1', 'only 1 replicas acknowledged the write in time'],
+])('completes a batch of writes with the response to one WAIT: %s', async (copies, error) => {
   const heard: string[] = [];
   let confirm = (): void => {};
   const server = createServer((socket) => {
@@ -25,7 +25,7 @@ test.each([
       for (let args = parser.next(); args !== undefined; args = parser.next()) {
         heard.push(String(args[0]));
         if (heard.length === 1) {
-          socket.write(':0\r\n'); // is it the primary?
+          socket.write(':0\r\n'); // This is the response to the primary check.
           continue;
         }
         socket.write(args.length === 2 ? '$-1\r\n' : heard.at(-1) === 'WAIT' ? '' : '+OK\r\n');

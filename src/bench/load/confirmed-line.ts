@@ -1,21 +1,21 @@
 /**
- * A connection to a Redis server whose writes count once its replicas have them: one WAIT for all writes that
- * leave together, as a client that knows its pipeline does it.
+ * A Redis connection whose writes complete only once the replicas have them. It sends one WAIT per batch of writes, as
+ * a pipelining client would.
  */
 import type { LineParts } from './line.ts';
 import { READ } from './requests.ts';
 import { RespLine } from './resp-line.ts';
 
-/** In the place of a time: an answer to WAIT. */
+/** The placeholder in the queue of scheduled times that marks a WAIT. */
 const WAITED = Number.NaN;
 const WITHIN_MS = 1000;
 
 export class ConfirmedLine extends RespLine {
   readonly #copies: number;
   readonly #wait: Buffer;
-  /** Writes have been put down since the last WAIT. */
+  /** Whether any write has been buffered since the last WAIT. */
   #written = false;
-  /** When writes were due that the server has, and its replicas perhaps not. */
+  /** The scheduled times of writes that the primary has acknowledged but WAIT has not confirmed. */
   #held: number[] = [];
 
   constructor(parts: LineParts, copies: number) {
@@ -27,7 +27,7 @@ export class ConfirmedLine extends RespLine {
     );
   }
 
-  /** A write is told from a read by the sign of its time. */
+  /** Sends a request. A write's scheduled time is stored as a negative number to distinguish it from a read. */
   override ask(i: number, due: number): void {
     const reads = this.requests.kinds[i] === READ;
     super.ask(i, reads ? due : -1 - due);
@@ -40,7 +40,7 @@ export class ConfirmedLine extends RespLine {
       this.room(this.#wait.length);
       this.put(this.#wait);
       this.asked(WAITED);
-      this.open--; // no request of a client
+      this.open--; // WAIT is not a client request.
     }
     super.flush();
   }
@@ -48,12 +48,13 @@ export class ConfirmedLine extends RespLine {
   protected override told(due: number, error: string | undefined, number: number): void {
     if (due >= 0) return super.told(due, error, number);
     if (due < 0 && error !== undefined) return super.told(-1 - due, error, number);
-    this.open++; // still open, or not counted
+    this.open++; // A write stays in flight until WAIT confirms it, and WAIT itself was never counted.
     if (due < 0) return void this.#held.push(-1 - due);
     const held = this.#held;
     this.#held = [];
     this.open -= held.length;
-    const missing = number < this.#copies ? `only ${number} replicas had it in time` : undefined;
+    const missing =
+      number < this.#copies ? `only ${number} replicas acknowledged the write in time` : undefined;
     for (const each of held) super.told(each, error ?? missing, number);
   }
 

@@ -1,7 +1,7 @@
 /**
- * A connection that speaks etcd's own protocol, gRPC: a stream of HTTP/2 for each request, many at a time. As
- * much of HTTP/2 as that takes: headers are always the same bytes, and those of answers are not read, since an
- * answer without a body is an error.
+ * A gRPC connection to etcd, with one HTTP/2 stream per request. It implements only the necessary part of HTTP/2:
+ * request headers are constant bytes, and response headers are skipped because a response without a body indicates an
+ * error.
  */
 import { Line, type LineParts } from './line.ts';
 import { READ, RMW } from './requests.ts';
@@ -12,25 +12,25 @@ const END_STREAM = 1;
 const END_HEADERS = 4;
 const FRAME_HEAD = 9;
 const LARGEST_WINDOW = 0x7fff_ffff;
-/** After so many bytes of answers the server is told that it may send on. */
+/** The number of response bytes after which a WINDOW_UPDATE is sent. */
 const WINDOW_STEP = 1 << 20;
-/** What a server takes before it has said more. */
+/** The initial HTTP/2 flow-control window. */
 const FIRST_WINDOW = 65_535;
-/** Streams whose times are kept; a power of two, more than a client ever has open. */
+/** The number of stream slots. It is a power of two that exceeds any client's requests in flight. */
 const STREAMS = 1 << 14;
 
 const HELLO = Buffer.concat([
   Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'),
-  frame(FRAME.settings, 0, Buffer.of(0, 2, 0, 0, 0, 0)), // no pushes
+  frame(FRAME.settings, 0, Buffer.of(0, 2, 0, 0, 0, 0)), // Disable server push.
   frame(FRAME.window, 0, long(LARGEST_WINDOW - FIRST_WINDOW)),
 ]);
 
 export class EtcdLine extends Line {
-  /** What follows the key of a read. */
+  /** The bytes that follow the key in a read request. */
   readonly #readEnd: Buffer;
   readonly #range: Buffer;
   readonly #put: Buffer;
-  /** By stream: when its request was due (NaN: it is over), and whether its answer had a body. */
+  /** Each stream's scheduled time (NaN once it completes) and whether its response had a body. */
   readonly #due = new Float64Array(STREAMS).fill(Number.NaN);
   readonly #body = new Uint8Array(STREAMS);
   #stream = 1;
@@ -71,7 +71,7 @@ export class EtcdLine extends Line {
     this.#frameHead(head.length, FRAME.headers, END_HEADERS);
     this.put(head);
     this.#frameHead(5 + message, FRAME.data, END_STREAM);
-    this.out[this.end++] = 0; // not compressed
+    this.out[this.end++] = 0; // The message is not compressed.
     this.end = this.out.writeUInt32BE(message, this.end);
     this.#field(0x0a, to - from);
     this.put(names.bytes, from, to);
@@ -80,7 +80,7 @@ export class EtcdLine extends Line {
       const at = this.values.next();
       this.#field(0x12, size);
       this.put(block, at, at + size);
-      if (kind === RMW) this.#field(0x20, 1); // with the value before
+      if (kind === RMW) this.#field(0x20, 1); // Set `prev_kv` to return the previous value.
     }
     this.#due[(this.#stream >> 1) & (STREAMS - 1)] = due;
     this.#body[(this.#stream >> 1) & (STREAMS - 1)] = 0;
@@ -95,7 +95,7 @@ export class EtcdLine extends Line {
     this.end = this.out.writeUInt32BE(this.#stream, this.end);
   }
 
-  /** A field of a message: its tag, and a number or the length of what follows. */
+  /** Writes a protobuf field's tag, followed by a varint value or length. */
   #field(tag: number, value: number): void {
     this.out[this.end++] = tag;
     let rest = value;
@@ -129,9 +129,9 @@ export class EtcdLine extends Line {
       this.#take(this.#head.readUIntBE(0, 3));
     }
     const over = type === FRAME.data || type === FRAME.headers;
-    if (type === FRAME.reset) this.#answer(stream, 'etcd gave the request up');
+    if (type === FRAME.reset) this.#answer(stream, 'etcd reset the stream');
     else if (over && (flags & END_STREAM) !== 0)
-      this.#answer(stream, this.#body[stream] === 1 ? undefined : 'etcd answered with an error');
+      this.#answer(stream, this.#body[stream] === 1 ? undefined : 'etcd returned an error');
     else if (type === FRAME.settings && (flags & ACK) === 0) this.#say(FRAME.settings, ACK, []);
     else if (type === FRAME.ping) {
       if ((flags & ACK) === 0) this.#say(FRAME.ping, ACK, this.#ping);
@@ -171,7 +171,7 @@ export class EtcdLine extends Line {
   }
 }
 
-/** Whole, of the connection itself. */
+/** Builds a complete connection-level frame. */
 function frame(type: number, flags: number, payload: Buffer): Buffer {
   const head = Buffer.alloc(FRAME_HEAD);
   head.writeUIntBE(payload.length, 0, 3);
@@ -186,17 +186,17 @@ function long(x: number): Buffer {
   return bytes;
 }
 
-/** The headers of a call, packed without anything that a server would have to remember (RFC 7541, 6.2.2). */
+/** Encodes the request headers as HPACK literals without indexing (RFC 7541, 6.2.2). */
 function headers(path: string): Buffer {
   const text = (value: string): Buffer =>
     Buffer.concat([Buffer.of(value.length), Buffer.from(value)]);
   return Buffer.concat([
-    Buffer.of(0x83, 0x86), // POST, http
+    Buffer.of(0x83, 0x86), // `:method POST` and `:scheme http`.
     Buffer.of(0x04),
     text(path),
     Buffer.of(0x01),
     text('etcd'),
-    Buffer.of(0x0f, 0x10), // type of the content
+    Buffer.of(0x0f, 0x10), // `content-type`.
     text('application/grpc'),
     Buffer.of(0x00),
     text('te'),

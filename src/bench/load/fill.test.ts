@@ -6,7 +6,7 @@ import { USUAL } from '../mix.ts';
 import { fill } from './fill.ts';
 import { fillRequests, numbered } from './requests.ts';
 
-test('every key is written until it is there, however often that is refused', async () => {
+test('retries rejected writes until every key is stored', async () => {
   const refused = new Map<string, number>();
   const held = new Set<string>();
   const server = createServer((socket) => {

@@ -1,13 +1,13 @@
-/** Writes every key once, so that reads find something. What was refused is written again. */
+/** Writes every key once so that reads find a value. Rejected writes are retried. */
 import type { Line, Listener } from './line.ts';
 import { lineMaker } from './line-of.ts';
 import type { LoadOrder } from './order.ts';
 import type { Requests } from './requests.ts';
 
 const REST_MS = 20;
-/** When nothing else is written for so long, a refusal is for good. */
+/** A rejection is final if no write has succeeded for this long. */
 const GIVE_UP_MS = 20_000;
-/** More than a client of the measurement has open: nobody waits for these answers. */
+/** The pipeline depth. It can exceed that of the measurement because latency does not matter here. */
 const OPEN = 64;
 
 export function fill(order: LoadOrder, requests: Requests): Promise<void> {
@@ -23,7 +23,7 @@ export function fill(order: LoadOrder, requests: Requests): Promise<void> {
     const ask = (line: Line): void => {
       while (line.up && line.open < OPEN && next < total) line.ask(next, next++);
     };
-    /** At another connection, and so at another node: this one may be out of the cluster for a while. */
+    /** Retries on the next connection, because this node may be temporarily out of the cluster. */
     const again = (refused: Line, i: number): void => {
       const line = lines[(lines.indexOf(refused) + 1) % lines.length] as Line;
       if (!line.up) return void setTimeout(again, REST_MS, line, i);
@@ -31,13 +31,13 @@ export function fill(order: LoadOrder, requests: Requests): Promise<void> {
       line.flush();
     };
     const listener: Listener = {
-      // In the place of a time stands the number of the request.
+      // The request's index is passed in place of its scheduled time.
       answered(line, i, error) {
         const now = performance.now();
         if (error !== undefined) {
           if (now - lastMs < GIVE_UP_MS) return void setTimeout(again, REST_MS, line, i);
           end();
-          return reject(new Error(`the keys cannot be written: ${error}`));
+          return reject(new Error(`Cannot load the keys: ${error}`));
         }
         lastMs = now;
         if (++done === total) {
@@ -51,7 +51,7 @@ export function fill(order: LoadOrder, requests: Requests): Promise<void> {
       },
       lost(_, why) {
         end();
-        reject(new Error(`a connection was lost while the keys were written: ${why}`));
+        reject(new Error(`A connection was lost while loading the keys: ${why}`));
       },
     };
     if (total === 0) return resolve();

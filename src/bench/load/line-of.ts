@@ -1,4 +1,4 @@
-/** Connections in the words of the store. */
+/** Creates connections that use a store's wire protocol. */
 import { ConfirmedLine } from './confirmed-line.ts';
 import { EtcdLine } from './etcd-line.ts';
 import type { Line, Listener } from './line.ts';
@@ -8,7 +8,7 @@ import { RespLine } from './resp-line.ts';
 import { Values } from './values.ts';
 import { ZooKeeperLine } from './zookeeper-line.ts';
 
-/** Makes them one by one; they share the values that they write. */
+/** Returns a connection factory. Its connections share one pool of values. */
 export function lineMaker(
   { speech, mix, share, depth }: LoadOrder,
   requests: Requests,

@@ -1,29 +1,29 @@
 /**
- * One connection of a generator: requests are written as bytes into one buffer that goes out once a turn, and
- * answers are read where they lie. No object is made for a request.
+ * The base class for a load generator's connections. Requests are encoded into one buffer that is flushed once per
+ * event-loop turn, and responses are parsed in place, so nothing is allocated per request.
  */
 import { connect, type Socket } from 'node:net';
 import type { Address } from '../../harness/cluster/testbed/network.ts';
 import type { Requests } from './requests.ts';
 import type { Values } from './values.ts';
 
-/** Who hears of answers. */
+/** Receives the events of a connection. */
 export interface Listener {
-  /** `due`: when the request was due, as it was given to `ask`. `error`: undefined if all is well. */
+  /** Called for each response with the request's scheduled time and its error, if any. */
   answered(line: Line, due: number, error: string | undefined): void;
-  /** Some bytes were read, and all answers in them told. */
+  /** Called after all responses in a chunk of input have been reported. */
   turned(line: Line): void;
-  /** The connection is gone, and so many open requests with it. */
+  /** Called when the connection is lost, with the number of requests that were in flight. */
   lost(line: Line, why: string, open: number): void;
 }
 
-/** What a connection is made of, whatever it speaks. */
+/** The protocol-independent options of a connection. */
 export interface LineParts {
   readonly requests: Requests;
-  /** Those that it writes. */
+  /** The values to write. */
   readonly values: Values;
   readonly listener: Listener;
-  /** Requests that are open at a time, at most. */
+  /** The maximum number of requests in flight. */
   readonly depth: number;
 }
 
@@ -33,7 +33,7 @@ export abstract class Line {
   readonly listener: Listener;
   protected readonly requests: Requests;
   protected readonly values: Values;
-  /** Requests that wait for their answers. */
+  /** The number of requests in flight. */
   open = 0;
   up = false;
   protected out = Buffer.allocUnsafe(4096);
@@ -46,21 +46,21 @@ export abstract class Line {
     this.listener = listener;
   }
 
-  /** Writes request `i` of the ring; it leaves with `flush`. */
+  /** Encodes request `i` of the ring into the buffer. `flush` sends it. */
   abstract ask(i: number, due: number): void;
   protected abstract read(bytes: Buffer, length: number): void;
 
-  /** What has to be said before the first request; `done`: it may come. */
+  /** Performs the protocol's handshake and then calls `done`. */
   protected greet(done: () => void): void {
     done();
   }
 
-  /** What was open is gone. */
+  /** Discards the state of the requests in flight. */
   protected abstract forget(): void;
-  /** When the requests were due that wait for their answers. */
+  /** Returns the scheduled times of the requests in flight. */
   abstract waiting(): Iterable<number>;
 
-  /** `onUp`: it can be used. */
+  /** Connects to a node and calls `onUp` after the handshake. */
   dial({ host, port }: Address, onUp: () => void): void {
     const buffer = Buffer.allocUnsafeSlow(READ_BYTES);
     const callback = (length: number): boolean => {
@@ -95,7 +95,7 @@ export abstract class Line {
     this.end = 0;
   }
 
-  /** This node is of no use: the listener hears that the connection is lost. */
+  /** Drops the connection and reports it to the listener as lost. */
   protected hangUp(): void {
     this.#socket?.destroy();
   }
@@ -107,7 +107,7 @@ export abstract class Line {
     socket?.destroy();
   }
 
-  /** Makes room for so many bytes. */
+  /** Grows the output buffer to fit `bytes` more bytes. */
   protected room(bytes: number): void {
     if (this.end + bytes <= this.out.length) return;
     const larger = Buffer.allocUnsafe(2 * (this.end + bytes));
@@ -118,14 +118,14 @@ export abstract class Line {
   protected put(bytes: Buffer, from = 0, to = bytes.length): void {
     const { out } = this;
     let { end } = this;
-    // For a few bytes a loop is quicker than a call.
+    // A loop is faster than `copy` for short ranges.
     if (to - from > 32) end += bytes.copy(out, end, from, to);
     else for (let at = from; at < to; at++) out[end++] = bytes[at] as number;
     this.end = end;
   }
 }
 
-/** When the open requests of a connection that answers in order were due. */
+/** A queue of the scheduled times of requests in flight, for protocols that respond in order. */
 export class DueTimes {
   #times: Float64Array;
   #first = 0;

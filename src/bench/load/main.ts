@@ -1,4 +1,4 @@
-/** A generator of load: a process of its own, which does what it is told and ends with whoever started it. */
+/** The entry point of a load generator process. It follows its parent's orders and exits with the parent. */
 import { readTrace } from '../trace.ts';
 import { Clients } from './clients.ts';
 import { fill } from './fill.ts';
@@ -7,7 +7,7 @@ import { drawRequests, fillRequests, numbered, type Requests, shareOf } from './
 
 let known: { readonly key: string; readonly requests: Requests } | undefined;
 
-/** The same mix is drawn once, and the same file read once. */
+/** Returns the requests for an order. They are cached so that a mix is drawn, or a trace is read, only once. */
 async function requestsOf({ mix, share, shares }: LoadOrder): Promise<Requests> {
   const key = JSON.stringify([mix, share, shares]);
   if (known?.key === key) return known.requests;
@@ -55,5 +55,5 @@ process.on('message', (message: ToGenerator) => {
   take(message).catch((error: Error) => tell({ type: 'failed', message: error.message }));
 });
 process.on('disconnect', () => process.exit());
-// Ctrl-C reaches all processes of a terminal; this one is ended by the one that started it.
+// Ctrl-C reaches every process in the terminal's foreground group, but the parent stops this one.
 process.on('SIGINT', () => {});

@@ -1,62 +1,62 @@
-/** What a generator of load is told, and what it tells. */
+/** The messages between the benchmark and a load generator. */
 import type { Histogram } from '../../base/histogram.ts';
 import type { Address } from '../../harness/cluster/testbed/network.ts';
 import type { Mix } from '../mix.ts';
 
-/** How a store is spoken to. */
+/** The wire protocol of a store. */
 export type Speech =
   /**
-   * Of Redis: `primaryOnly`: no other server is asked. `copies`: so many replicas must have a write before it
-   * counts (WAIT).
+   * RESP. With `primaryOnly`, requests go only to the Redis primary. `copies` is the number of replicas that WAIT
+   * requires for each write.
    */
   | { readonly type: 'resp'; readonly primaryOnly?: true; readonly copies?: number }
-  /** `sync`: before each read, without which it may be old. */
+  /** ZooKeeper. With `sync`, each read is preceded by a sync, without which it may be stale. */
   | { readonly type: 'zookeeper'; readonly sync: boolean }
-  /** `serializable`: reads of the node's own copy, which may be old. */
+  /** etcd. With `serializable`, reads are served from the node's local copy and may be stale. */
   | { readonly type: 'etcd'; readonly serializable: boolean };
 
 export interface LoadOrder {
   readonly speech: Speech;
   readonly mix: Mix;
-  /** Where each of its connections goes. */
+  /** The address for each connection. */
   readonly lines: readonly Address[];
-  /** Where a connection goes whose node is lost: to the next one. */
+  /** The nodes that a lost connection tries in turn. */
   readonly nodes: readonly Address[];
-  /** Open requests of a connection, at most. */
+  /** The maximum number of requests in flight per connection. */
   readonly depth: number;
   /**
-   * Open loop: so many requests a second fall due, or as they were recorded, whether answers come or not. Undefined: a
-   * closed loop, in which an answer makes the next request due.
+   * The open-loop rate in requests per second, or `recorded` to follow the trace's timestamps. If undefined, the loop
+   * is closed: each response triggers the next request.
    */
   readonly rate: number | 'recorded' | undefined;
-  /** Which of so many generators this is. */
+  /** The index of this generator and the number of generators. */
   readonly share: number;
   readonly shares: number;
-  /** `fill`: writes each key once, when told to go. Else clients ask for so many ms, then are measured for so many. */
+  /** Either `fill`, which writes each key once, or the warm-up and measurement durations. */
   readonly work: 'fill' | { readonly warmMs: number; readonly measureMs: number };
 }
 
 export interface LoadReport {
-  /** Answered within the measured time. */
+  /** The number of responses in the measurement period. */
   readonly answered: number;
-  /** Refused, or lost with a connection. */
+  /** The number of requests that were rejected or lost with a connection. */
   readonly failed: number;
   /** The first error. */
   readonly error: string | undefined;
-  /** Nanoseconds from when a request was due to its answer. */
+  /** The latencies from scheduled time to response, in ns. */
   readonly latency: Pick<Histogram, 'counts' | 'count' | 'max'>;
-  /** Answers by steps of `STEP_MS`. */
+  /** The number of responses in each interval of `STEP_MS`. */
   readonly steps: Uint32Array;
-  /** Share of the measured time in which it had work to do: 1 is its limit. */
+  /** The generator's event-loop utilization, from 0 to 1. */
   readonly busy: number;
 }
 
-/** Throughput over time is told by steps of so many ms. */
+/** The length of the intervals in which throughput over time is reported, in ms. */
 export const STEP_MS = 10;
 
 export type ToGenerator =
   | { readonly type: 'order'; readonly order: LoadOrder }
-  /** On the clock that all processes of a machine share (`process.hrtime`). */
+  /** Starts the run at a time on `process.hrtime`, which all processes on a machine share. */
   | { readonly type: 'go'; readonly atNs: bigint };
 
 export type FromGenerator =

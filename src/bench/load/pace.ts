@@ -1,31 +1,31 @@
 /**
- * The schedule of an open loop: requests fall due, whatever becomes of those before them. They are due at ticks;
- * a tick that is told late is late in the figures too. Timers of Node are a millisecond apart at best, so a
- * thread of its own sleeps until each tick.
+ * The schedule of an open loop, in which requests become due regardless of earlier responses. Requests are due at
+ * ticks, and a late tick counts toward their latency. Node's timers have at best millisecond resolution, so a dedicated
+ * thread sleeps until each tick.
  */
 import { extname } from 'node:path';
 import { Worker } from 'node:worker_threads';
 
-/** Between two ticks, at least. */
+/** The minimum interval between ticks. */
 const TICK_MS = 0.5;
 
-/** What the thread is told. Times are those of `process.hrtime`, which threads share. */
+/** The tick thread's parameters. Times come from `process.hrtime`, which threads share. */
 export interface Ticks {
   readonly firstNs: bigint;
   readonly everyMs: number;
-  /** 1: a tick was told, and is not heard yet. More would keep a busy generator from its answers. */
+  /** Set to 1 while a tick message is pending. Sending more would keep a busy generator from reading responses. */
   readonly told: Int32Array;
 }
 
-/** How many requests are due by so many ms since the first. */
+/** Returns the number of requests that are due within `ms` of the start. */
 export type DueBy = (ms: number) => number;
 
-/** So many a second, evenly. */
+/** Returns an evenly spaced schedule of `rate` requests per second. */
 export function steady(rate: number): Pace {
   return new Pace((ms) => Math.floor((ms * rate) / 1000 + 1e-6), 1000 / rate);
 }
 
-/** When they were recorded, over and over. */
+/** Returns a schedule that repeats the recorded timestamps. */
 export function recorded(times: Float64Array): Pace {
   const round = (times.at(-1) ?? 0) + TICK_MS;
   let [next, rounds] = [0, 0];
@@ -37,11 +37,11 @@ export function recorded(times: Float64Array): Pace {
 }
 
 export class Pace {
-  /** Resolves when ticks come. */
+  /** Resolves when the first tick arrives. */
   readonly ready: Promise<void>;
   readonly #dueBy: DueBy;
   readonly #everyMs: number;
-  /** The first tick, as `performance.now` has it. */
+  /** The time of the first tick on the `performance.now` clock. */
   readonly #firstMs: number;
   readonly #worker: Worker;
   readonly #pending = new Int32Array(new SharedArrayBuffer(4));
@@ -65,8 +65,8 @@ export class Pace {
   }
 
   /**
-   * From the next tick on `due` is called once for each request, with the moment at which it was due as
-   * `performance.now` has it, and `over` after those that were told together.
+   * From the next tick on, calls `due` with each request's scheduled time on the `performance.now` clock, and calls
+   * `onBatchEnd` after each batch.
    */
   begin(due: (ms: number) => void, over: () => void): void {
     const passed = Math.ceil((performance.now() - this.#firstMs) / this.#everyMs);
@@ -80,7 +80,7 @@ export class Pace {
     });
   }
 
-  /** What is due by now is still told. */
+  /** Dispatches the requests that are already due and stops the thread. */
   stop(): void {
     this.#tell();
     void this.#worker.terminate();

@@ -1,4 +1,4 @@
-/** What a generator counts: answers of the measured time, by latency and over time. */
+/** Collects a generator's latencies and response counts during the measurement period. */
 import { Histogram } from '../../base/histogram.ts';
 import { type LoadReport, STEP_MS } from './order.ts';
 
@@ -11,24 +11,27 @@ export class Record {
   #failed = 0;
   #error: string | undefined;
 
-  /** `fromMs` as `performance.now` has it. */
+  /** `fromMs` is on the `performance.now` clock. */
   constructor(fromMs: number, forMs: number) {
     this.#fromMs = fromMs;
     this.#toMs = fromMs + forMs;
     this.#steps = new Uint32Array(Math.ceil(forMs / STEP_MS));
   }
 
-  /** Throughput counts what came within the time, latency what was due within it, however late it came. */
+  /**
+   * Records a response. Throughput counts responses that arrive within the period; latency counts requests that were
+   * scheduled within it, however late they complete.
+   */
   answered(due: number, now: number): void {
     if (this.#holds(due)) this.#latency.add(Math.max(0, Math.round((now - due) * 1e6)));
     if (!this.#holds(now)) return;
     this.#answered++;
-    // Rounding may put the last moment a step too far.
+    // Rounding can put the last instant one interval too far.
     const step = Math.min(this.#steps.length - 1, Math.floor((now - this.#fromMs) / STEP_MS));
     this.#steps[step] = (this.#steps[step] as number) + 1;
   }
 
-  /** Still without an answer when nobody waits any longer: it took at least so long. */
+  /** Records a request that never got a response, using its latency so far as a lower bound. */
   unanswered(due: number, now: number): void {
     if (this.#holds(due)) this.#latency.add(Math.round((now - due) * 1e6));
   }

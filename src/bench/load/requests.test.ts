@@ -16,7 +16,7 @@ function share({ kinds }: Requests, kind: number): number {
   return kinds.filter((each) => each === kind).length / kinds.length;
 }
 
-test('kinds come as often as the mix says, and keys as often as each other', () => {
+test('draws operations in the proportions of the mix, with uniform keys', () => {
   const mix = { ...USUAL, keys: 10, writes: 20, rmws: 5 };
   const requests = drawRequests(mix, 'a', COUNT);
   expect(share(requests, WRITE)).toBeCloseTo(0.2, 2);
@@ -27,7 +27,7 @@ test('kinds come as often as the mix says, and keys as often as each other', () 
   expect(drawRequests(mix, 'b', COUNT).keys).not.toEqual(requests.keys);
 });
 
-test("keys by Zipf's law come as often as a sum over all ranks says", () => {
+test('draws Zipfian keys with the frequencies computed from their ranks', () => {
   const requests = drawRequests({ ...USUAL, keys: 1000, chosen: 0.99 }, 'a', COUNT);
   const weights = Array.from({ length: 1000 }, (_, rank) => (rank + 1) ** -0.99);
   const total = weights.reduce((sum, weight) => sum + weight);
@@ -38,7 +38,7 @@ test("keys by Zipf's law come as often as a sum over all ranks says", () => {
   }
 });
 
-test('latest: writes add keys, and reads ask most for the last of them', () => {
+test('latest: writes add keys, and reads favour the newest', () => {
   const { kinds, keys, names } = drawRequests(
     { ...USUAL, keys: 1000, writes: 5, chosen: 'latest' },
     'a',
@@ -57,7 +57,7 @@ test('latest: writes add keys, and reads ask most for the last of them', () => {
   expect(names.starts).toHaveLength(newest + 2);
 });
 
-test('all shares together write each key once', () => {
+test('the generators together write each key exactly once', () => {
   const all = [0, 1, 2].flatMap((one) => [...fillRequests(numbered(100), one, 3).keys]);
   expect(all.toSorted((a, b) => a - b)).toEqual(Array.from({ length: 100 }, (_, i) => i));
   const { names } = fillRequests(numbered(100), 0, 3);

@@ -1,6 +1,6 @@
 /**
- * What one generator asks for, drawn before it begins: going round this ring costs it next to nothing. A
- * recorded sequence of requests is such a ring too.
+ * The requests of one generator, drawn in advance into a ring so that issuing them is nearly free. A recorded trace
+ * uses the same representation.
  */
 import { random } from '../../base/random.ts';
 import { zipf } from '../../harness/clients/zipf.ts';
@@ -9,32 +9,32 @@ import type { Mix } from '../mix.ts';
 export const READ = 0;
 export const WRITE = 1;
 export const RMW = 2;
-/** A write of a key that is not there yet: before anything is measured. */
+/** A write that creates a key before the measurement. */
 export const ADD = 3;
 
 export interface Requests {
-  /** `READ`, `WRITE`, `RMW` or `ADD`. */
+  /** The kind of each request: `READ`, `WRITE`, `RMW` or `ADD`. */
   readonly kinds: Uint8Array;
-  /** Number of its key. */
+  /** The key index of each request. */
   readonly keys: Uint32Array;
   readonly names: KeyNames;
-  /** Bytes of each value that is written; absent: all have the same. */
+  /** The size of each written value in bytes, if the sizes differ. */
   readonly sizes?: Uint32Array;
-  /** When each falls due, in ms since the first; absent: there is no schedule. */
+  /** The scheduled time of each request in ms since the first, if there is a schedule. */
   readonly times?: Float64Array | undefined;
 }
 
-/** The keys as bytes, one behind the other. */
+/** The key names, concatenated into one buffer. */
 export interface KeyNames {
   readonly bytes: Buffer;
-  /** Where the name of a key begins; the next one begins where it ends. */
+  /** The start offset of each name, which is also the end of the previous one. */
   readonly starts: Uint32Array;
 }
 
 const RING = 1 << 20;
 const NAME_BYTES = 8;
 
-/** So many requests of a mix; the same seed, the same requests. */
+/** Draws `count` requests from a mix, deterministically for a given seed. */
 export function drawRequests(mix: Mix, seed: string, count = RING): Requests {
   const draw = random(seed);
   const kinds = new Uint8Array(count);
@@ -54,7 +54,7 @@ export function drawRequests(mix: Mix, seed: string, count = RING): Requests {
   return { kinds, keys, names: numbered(mix.keys + added) };
 }
 
-/** One write of each key that belongs to this share: before anything is measured. */
+/** Returns one write for each key in this generator's share, to load the store before the measurement. */
 export function fillRequests(names: KeyNames, share: number, shares: number): Requests {
   const keys = names.starts.length - 1;
   const own = Uint32Array.from(
@@ -64,7 +64,7 @@ export function fillRequests(names: KeyNames, share: number, shares: number): Re
   return { kinds: new Uint8Array(own.length).fill(ADD), keys: own, names };
 }
 
-/** What of a sequence falls to one of several generators. */
+/** Returns one generator's share of a trace. */
 export function shareOf(all: Requests, share: number, shares: number): Requests {
   const own = (_: unknown, i: number): boolean => i % shares === share;
   return {
@@ -76,7 +76,7 @@ export function shareOf(all: Requests, share: number, shares: number): Requests 
   };
 }
 
-/** `k0000000`, `k0000001`, … */
+/** Returns the key names `k0000000`, `k0000001`, … */
 export function numbered(count: number): KeyNames {
   const bytes = Buffer.alloc(count * NAME_BYTES);
   for (let i = 0; i < count; i++) {

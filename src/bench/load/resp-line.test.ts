@@ -18,7 +18,7 @@ afterEach(() => {
   for (const close of closers.splice(0)) close();
 });
 
-/** A line to a server of ours, and what was told of it. */
+/** Connects to a test server and collects the listener's events. */
 async function dialled(answer: (socket: Socket, args: string[]) => void, primaryOnly = false) {
   const server = createServer((socket) => {
     const parser = new RequestParser();
@@ -61,7 +61,7 @@ function askAll(line: Line): void {
   line.flush();
 }
 
-test('requests are what a server reads, with keys and values of the right size', async () => {
+test('encodes requests that a server can parse, with keys and values of the right size', async () => {
   const heard: string[][] = [];
   const { line } = await dialled((_, args) => void heard.push(args));
   askAll(line);
@@ -76,7 +76,7 @@ test('requests are what a server reads, with keys and values of the right size',
   expect(line.open).toBe(4);
 });
 
-test('answers are told in order, wherever the stream is cut', async () => {
+test('reports responses in order wherever the stream is split', async () => {
   const text = '$-1\r\n+OK\r\n$5\r\n\r\n$3\n\r\n-NOTSERVING it copies\r\n';
   for (let cut = 1; cut < text.length; cut++) {
     let asked = 0;
@@ -98,14 +98,14 @@ test('answers are told in order, wherever the stream is cut', async () => {
   }
 });
 
-test('a lost connection is told once, and leaves nothing open', async () => {
+test('reports a lost connection once and leaves no request in flight', async () => {
   const { line, lost } = await dialled((socket) => void socket.destroy());
   askAll(line);
   await expect.poll(() => lost).toHaveLength(1);
   expect(line.open).toBe(0);
 });
 
-test('a server that is not the primary gets no request: the connection goes on elsewhere', async () => {
+test('drops the connection without sending requests if the server is not the primary', async () => {
   const heard: string[] = [];
   const answers = ['-ERR WAIT cannot be used with replica instances\r\n', ':0\r\n'];
   const { line, lost } = await dialled((socket, [word = '']) => {

@@ -1,4 +1,4 @@
-/** A connection that speaks RESP: GET, SET, and SET … GET as the read-modify-write. */
+/** A RESP connection that uses GET, SET, and SET … GET for read-modify-writes. */
 import { DueTimes, Line, type LineParts } from './line.ts';
 import { READ, RMW } from './requests.ts';
 
@@ -6,24 +6,24 @@ const [LF, MINUS, DOLLAR, COLON, NINE, ZERO] = [10, 45, 36, 58, 57, 48];
 const END = Buffer.from('\r\n');
 const VALUE = Buffer.from('\r\n$');
 const GET_WORD = Buffer.from('\r\n$3\r\nGET\r\n');
-/** Around the key of a request, and behind its value. */
+/** The bytes that precede the key in each kind of request. */
 const GET = Buffer.from('*2\r\n$3\r\nGET\r\n$');
 const SET = Buffer.from('*3\r\n$3\r\nSET\r\n$');
 const SET_GET = Buffer.from('*4\r\n$3\r\nSET\r\n$');
-/** A Redis server that is no primary refuses it. */
+/** A probe that only a Redis primary accepts. */
 const IS_PRIMARY = Buffer.from('*3\r\n$4\r\nWAIT\r\n$1\r\n0\r\n$1\r\n0\r\n');
 
 export class RespLine extends Line {
   readonly #due: DueTimes;
-  /** Bytes of a string that are still to come, its line end included. */
+  /** The remaining bytes of the current bulk string, including its CRLF. */
   #skip = 0;
-  /** Of the line being read: its first byte, the number in it, and whether that is negative. */
+  /** The current line's type byte, its numeric value and its sign. */
   #type = 0;
   #number = 0;
   #negative = false;
   #error: number[] = [];
   readonly #primaryOnly: boolean;
-  /** Waits for the first answer, which tells whether this server is the primary. */
+  /** The pending handshake callback. The first response shows whether the server is the primary. */
   #greeted: (() => void) | undefined;
 
   constructor(parts: LineParts, primaryOnly = false) {
@@ -115,12 +115,12 @@ export class RespLine extends Line {
     this.told(this.#due.shift(), error, number);
   }
 
-  /** `number`: the answer, where it is one. */
+  /** Reports a response. `number` is its value if it is an integer reply. */
   protected told(due: number, error: string | undefined, _number: number): void {
     this.listener.answered(this, due, error);
   }
 
-  /** Notes a request that `out` holds already. */
+  /** Tracks a request that has already been written to `out`. */
   protected asked(due: number): void {
     this.#due.push(due);
     this.open++;

@@ -1,4 +1,4 @@
-/** A thread that does nothing but sleep until the next tick, and say so. */
+/** A worker thread that sleeps until each tick and then notifies its parent. */
 import { parentPort, workerData } from 'node:worker_threads';
 import type { Ticks } from './pace.ts';
 

@@ -1,4 +1,6 @@
-/** Values to be written: pieces of one block of letters, so that neighbours differ and none is made anew. */
+/**
+ * Provides values as overlapping slices of one random block, so that consecutive values differ without any allocation.
+ */
 import { random } from '../../base/random.ts';
 
 const PLACES = 4096;
@@ -8,7 +10,7 @@ export class Values {
   readonly block: Buffer;
   #at = 0;
 
-  /** `size`: of those whose size nobody says; `largest`: of any. */
+  /** `size` is the default value size, and `largest` is the maximum. */
   constructor(size: number, seed: string, largest = size) {
     const draw = random(seed);
     this.size = size;
@@ -17,7 +19,7 @@ export class Values {
     );
   }
 
-  /** Where the next one begins in the block. */
+  /** Returns the offset of the next value in the block. */
   next(): number {
     this.#at = (this.#at + 37) % PLACES;
     return this.#at;

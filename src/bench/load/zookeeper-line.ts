@@ -1,4 +1,4 @@
-/** A connection that speaks ZooKeeper's protocol: getData and setData, many at a time. */
+/** A pipelined ZooKeeper connection that uses getData and setData. */
 import { DueTimes, Line, type LineParts } from './line.ts';
 import { ADD, READ } from './requests.ts';
 
@@ -8,12 +8,12 @@ const SET = 5;
 const SYNC = 9;
 const NODE_EXISTS = -110;
 const SESSION_MS = 10_000;
-/** Length, number, time of the last change, error. */
+/** The size of a reply header: length, xid, zxid and error code. */
 const HEAD_BYTES = 20;
-/** In the place of a time: an answer to a sync. */
+/** The placeholder in the queue of scheduled times that marks a sync. */
 const SYNCED = Number.NaN;
 
-/** One entry of its access list, everybody may do all; and no flags. */
+/** An ACL with the single entry world:anyone, followed by empty create flags. */
 const OPEN_TO_ALL = Buffer.concat([
   ints(1, 31, 5),
   Buffer.from('world'),
@@ -28,7 +28,7 @@ export class ZooKeeperLine extends Line {
   readonly #due: DueTimes;
   readonly #head = Buffer.alloc(HEAD_BYTES);
   #have = 0;
-  /** Bytes of the message that are still to come. */
+  /** The remaining bytes of the current message. */
   #skip = 0;
   #number = 0;
   #greeted: (() => void) | undefined;
@@ -56,7 +56,7 @@ export class ZooKeeperLine extends Line {
         this.#due.push(SYNCED);
       }
       this.#begin(GET, key, 1);
-      this.out[this.end++] = 0; // no watch
+      this.out[this.end++] = 0; // Do not set a watch.
     } else {
       const { block } = this.values;
       const size = this.requests.sizes?.[i] ?? this.values.size;
@@ -66,13 +66,13 @@ export class ZooKeeperLine extends Line {
       const at = this.values.next();
       this.put(block, at, at + size);
       if (kind === ADD) this.put(OPEN_TO_ALL);
-      else this.#int(-1); // whatever its version
+      else this.#int(-1); // Match any version.
     }
     this.#due.push(due);
     this.open++;
   }
 
-  /** Length, number, type and path; `more` bytes follow. */
+  /** Writes the length, xid, type and path of a request that has `more` bytes after the path. */
   #begin(type: number, key: number, more: number): void {
     const { bytes, starts } = this.requests.names;
     const from = starts[key] as number;
@@ -83,7 +83,7 @@ export class ZooKeeperLine extends Line {
     this.#int(++this.#number & 0x7fff_ffff);
     this.#int(type);
     this.#int(1 + to - from);
-    this.out[this.end++] = 47; // a slash
+    this.out[this.end++] = 47; // The path starts with a slash.
     this.put(bytes, from, to);
   }
 
@@ -121,7 +121,7 @@ export class ZooKeeperLine extends Line {
     this.open--;
     const code = this.#head.readInt32BE(HEAD_BYTES - 4);
     const fine = code === 0 || code === NODE_EXISTS;
-    this.listener.answered(this, due, fine ? undefined : `ZooKeeper's error ${code}`);
+    this.listener.answered(this, due, fine ? undefined : `ZooKeeper error ${code}`);
   }
 
   *waiting(): Generator<number> {

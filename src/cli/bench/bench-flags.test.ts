@@ -8,7 +8,7 @@ import type { BenchFlags } from './flags.ts';
 const usual = { concurrency: 50, pipeline: '16' };
 const planOf = (flags: Partial<BenchFlags>) => benchPlanOf({ ...usual, ...flags });
 
-test('nothing asked for: Hermes on five replicas, 5 % writes, all the CPU there is', async () => {
+test('defaults to Hermes on five replicas with 5 % writes and no CPU limit', async () => {
   const { subjects, nodes, loads, rounds } = await planOf({});
   expect(subjects.map(({ name }) => name)).toEqual(['hermes']);
   expect({ nodes, rounds }).toEqual({ nodes: [5], rounds: 5 });
@@ -18,7 +18,7 @@ test('nothing asked for: Hermes on five replicas, 5 % writes, all the CPU there 
   expect(loads[0]?.mix).toMatchObject({ writes: 5, rmws: 0, chosen: 'uniform' });
 });
 
-test('what is parted by commas is measured one by one', async () => {
+test('measures each value of a comma-separated list', async () => {
   const { loads, nodes } = await planOf({
     writes: '1,50',
     'key-dist': 'uniform,zipf:0.99',
@@ -38,14 +38,14 @@ test('what is parted by commas is measured one by one', async () => {
   ]);
 });
 
-test('stores that are compared get equal CPU, of two thirds of the machine', async () => {
+test('gives compared stores equal shares of two thirds of the CPU', async () => {
   const { loads } = await planOf({ protocol: 'hermes,raft', nodes: '3' });
   expect((loads[0]?.cores ?? 0) * 3).toBeCloseTo(0.67 * availableParallelism(), 1);
   expect((await planOf({ protocol: 'hermes,raft', cpus: 'none' })).loads[0]?.cores).toBeUndefined();
   expect((await planOf({ cpus: '0.5' })).loads[0]?.cores).toBe(0.5);
 });
 
-test('what keeps data in memory has nothing to sync, and is there once', async () => {
+test('measures an in-memory protocol only once with --sync both', async () => {
   const { subjects } = await planOf({ protocol: 'hermes,raft', sync: 'both' });
   expect(subjects.map(({ name, durability }) => `${name} ${durability}`)).toEqual([
     'hermes in memory',
@@ -54,38 +54,40 @@ test('what keeps data in memory has nothing to sync, and is there once', async (
   ]);
 });
 
-test('workloads of YCSB by name, changed by what else is said', async () => {
+test('selects YCSB workloads by name and lets other flags override them', async () => {
   const { loads } = await planOf({ ycsb: 'f', keys: 10 });
   expect(loads[0]?.mix).toEqual({ writes: 0, rmws: 50, keys: 10, chosen: 0.99, valueBytes: 1000 });
 });
 
-test('a recorded sequence is told as a mix', async () => {
+test('summarizes a recorded trace as a mix', async () => {
   const path = join(tmpdir(), `hermes-bench-flags-${process.pid}.txt`);
   writeFileSync(path, 'GET a\nGET b\nSET a 100\nINCR c 20\n');
   const { loads } = await planOf({ trace: path });
   expect(loads[0]?.mix).toMatchObject({ writes: 25, rmws: 25, keys: 3, valueBytes: 60 });
-  await expect(planOf({ trace: path, rate: 'recorded' })).rejects.toThrow('has no times');
-  await expect(planOf({ trace: path, writes: '5' })).rejects.toThrow('--trace says itself');
+  await expect(planOf({ trace: path, rate: 'recorded' })).rejects.toThrow('has no timestamps');
+  await expect(planOf({ trace: path, writes: '5' })).rejects.toThrow(
+    '--trace cannot be combined with',
+  );
 });
 
 test.each<[Partial<BenchFlags>, string]>([
-  [{ protocol: 'hermess' }, 'there is no protocol "hermess"'],
+  [{ protocol: 'hermess' }, 'Unknown protocol "hermess"'],
   [{ protocol: 'zab:fast' }, 'zab has no mode "fast"'],
   [{ target: 'postgres' }, 'has no client for "postgres"'],
-  [{ protocol: 'abd', rmws: '5' }, 'abd has no read-modify-writes'],
+  [{ protocol: 'abd', rmws: '5' }, 'abd does not support atomic read-modify-writes'],
   [{ writes: '101' }, '--writes 101'],
-  [{ writes: '60', rmws: '50' }, 'more than all requests'],
+  [{ writes: '60', rmws: '50' }, 'add up to more than 100 %'],
   [{ writes: '5,' }, '--writes 5,'],
-  [{ ycsb: 'e' }, 'scans ranges of keys'],
-  [{ ycsb: 'g' }, 'YCSB has no workload "g"'],
+  [{ ycsb: 'e' }, 'requires range scans'],
+  [{ ycsb: 'g' }, 'Unknown YCSB workload "g"'],
   [{ 'key-dist': 'zipf:x' }, '--key-dist zipf:x'],
   [{ rate: 'fast' }, '--rate fast'],
   [{ time: '0' }, '--time 0'],
-])('%j is refused: %s', async (flags, said) => {
+])('rejects %j: %s', async (flags, said) => {
   await expect(planOf(flags)).rejects.toThrow(said);
 });
 
-test('the figures of the paper: its protocols; what they vary cannot be fixed', async () => {
+test('--figures selects the protocols of the paper and rejects flags that it varies', async () => {
   const plan = await figuresPlanOf({ ...usual, quick: true });
   expect(plan.subjects.map(({ name }) => name)).toEqual(['hermes', 'craq', 'zab:local', 'zab']);
   expect(plan.rounds).toBe(3);

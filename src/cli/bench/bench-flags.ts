@@ -11,7 +11,7 @@ import type { BenchFlags } from './flags.ts';
 
 const MOST_NODES = 15;
 
-/** Throws a `UserError` on what cannot be measured. */
+/** Builds the plan. Throws a `UserError` if the flags ask for something unsupported. */
 export async function benchPlanOf(flags: BenchFlags): Promise<BenchPlan> {
   const subjects = [...ownSubjects(flags), ...(await foreignSubjects(flags))];
   const nodes = numbers('nodes', flags.nodes ?? '5', 1, MOST_NODES);
@@ -22,9 +22,11 @@ export async function benchPlanOf(flags: BenchFlags): Promise<BenchPlan> {
   return { subjects, nodes, loads, rounds: roundsOf(flags) };
 }
 
-/** The protocols of the paper. ZAB twice: with reads that may be old, as in the paper, and with linearizable ones. */
+/**
+ * The protocols of the paper. ZAB appears twice: with stale local reads, as in the paper, and with linearizable reads.
+ */
 const OF_THE_PAPER = 'hermes,craq,zab:local,zab';
-/** Flags whose values `--figures` varies itself. */
+/** The flags whose values `--figures` varies. */
 const VARIED = 'nodes writes rmws ycsb trace key-dist rate crash'.split(
   ' ',
 ) as (keyof BenchFlags)[];
@@ -32,7 +34,10 @@ const VARIED = 'nodes writes rmws ycsb trace key-dist rate crash'.split(
 export async function figuresPlanOf(flags: BenchFlags): Promise<FiguresPlan> {
   const fixed = VARIED.find((flag) => flags[flag] !== undefined);
   if (fixed !== undefined)
-    throw new UserError(`--figures varies --${fixed} itself.`, 'Leave one of them out.');
+    throw new UserError(
+      `--figures cannot be combined with --${fixed}, which it varies itself.`,
+      'Remove one of the two flags.',
+    );
   const subjects = ownSubjects({ ...flags, protocol: flags.protocol ?? OF_THE_PAPER });
   const others = await foreignSubjects(flags);
   const [load] = loadsOf(flags, coresOf(flags, true, MOST_REPLICAS)) as readonly [Load];
@@ -43,23 +48,23 @@ function roundsOf({ rounds, quick }: BenchFlags): number {
   return rounds ?? (quick === true ? 3 : 5);
 }
 
-/** Whether stores wait for the disk: as `--sync` says, else `usual`. */
+/** Returns the sync settings to measure, from `--sync` or else from the defaults. */
 function waysOf({ sync }: BenchFlags, usual: readonly boolean[]): readonly boolean[] {
   return sync === undefined ? usual : sync === 'both' ? [true, false] : [sync === 'on'];
 }
 
-/** Our own protocols; they wait for the disk only if that is asked for. */
+/** Returns the built-in protocols to measure. They do not sync to disk by default. */
 function ownSubjects(flags: BenchFlags): readonly Subject[] {
   const names = flags.protocol ?? (flags.target === undefined ? 'hermes' : '');
   const all = words(names).flatMap((name) =>
     waysOf(flags, [false]).map((synced) => protocolSubject(name, synced)),
   );
-  // A protocol without a log has one way only, and is measured once.
+  // Syncing makes no difference to a protocol without a log, so it is measured once.
   const key = ({ name, durability }: Subject): string => `${name} ${durability}`;
   return all.filter((one, i) => all.findIndex((each) => key(each) === key(one)) === i);
 }
 
-/** Stores of others, both as they are shipped and without waiting for the disk. */
+/** Returns the third-party stores to measure, by default both with and without syncing to disk. */
 function foreignSubjects(flags: BenchFlags): Promise<readonly Subject[]> {
   return Promise.all(
     words(flags.target ?? '').flatMap((name) =>
@@ -71,21 +76,21 @@ function foreignSubjects(flags: BenchFlags): Promise<readonly Subject[]> {
 function expectServes({ name, rmws, speech }: Subject, loads: readonly Load[], largest = 0): void {
   if (!rmws && loads.some(({ mix }) => mix.rmws > 0))
     throw new UserError(
-      `${name} has no read-modify-writes in one step.`,
-      'Leave it out, or ask for reads and writes alone.',
+      `${name} does not support atomic read-modify-writes.`,
+      'Remove it from the benchmark, or use only reads and writes.',
     );
   const { type } = speech(1);
   if (type === 'zookeeper' && loads.some(({ mix }) => mix.chosen === 'latest'))
     throw new UserError(
-      'hermes bench adds no keys to ZooKeeper while it measures.',
-      'Leave it out, or choose another --key-dist.',
+      'hermes bench cannot add keys to ZooKeeper during a measurement.',
+      'Remove it from the benchmark, or choose another --key-dist.',
     );
   const most = Math.max(
     ...loads.map(({ mix, depth }) => (Math.max(largest, mix.valueBytes) + 64) * depth),
   );
   if (type === 'etcd' && most > 48 * 1024)
     throw new UserError(
-      'etcd takes 48 KB at a time from one client.',
+      'The etcd client supports at most 48 KB in flight per connection.',
       'Choose a smaller --value-size or --pipeline.',
     );
 }

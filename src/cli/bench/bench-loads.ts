@@ -1,4 +1,4 @@
-/** The loads that the flags of `hermes bench` ask for: shares, keys, clients, rates, CPU. */
+/** Builds the loads from the flags of `hermes bench`: mixes, keys, clients, rates and CPU limits. */
 import { availableParallelism } from 'node:os';
 import { resolve } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
@@ -10,7 +10,10 @@ import { given } from '../../base/given.ts';
 import { numbers, seconds, words } from './flag-lists.ts';
 import type { BenchFlags } from './flags.ts';
 
-/** Cores for each replica. Where stores are compared, replicas share two thirds of them; clients have the rest. */
+/**
+ * Returns the CPU limit per replica. In a comparison, the replicas share two thirds of the cores and the clients get
+ * the rest.
+ */
 export function coresOf({ cpus }: BenchFlags, several: boolean, nodes: number): number | undefined {
   if (cpus === 'none' || (cpus === undefined && !several)) return undefined;
   if (cpus === undefined) return Math.floor((67 * availableParallelism()) / nodes) / 100;
@@ -27,12 +30,15 @@ export async function recordedMix(
     (flag) => flags[flag] !== undefined,
   );
   if (drawn !== undefined)
-    throw new UserError(`--trace says itself what --${drawn} would.`, 'Leave one of them out.');
+    throw new UserError(
+      `--trace cannot be combined with --${drawn}, which the trace determines.`,
+      'Remove one of the two flags.',
+    );
   const { kinds, names, sizes, times } = await readTrace(trace);
   if (flags.rate === 'recorded' && times === undefined)
     throw new UserError(
-      `${trace} has no times, or they run backwards.`,
-      'Leave out --rate recorded, or put the seconds before each request.',
+      `${trace} has no timestamps, or they are out of order.`,
+      'Remove --rate recorded, or start each line with a time in seconds.',
     );
   const share = (kind: number): number =>
     Math.round((100 * kinds.filter((each) => each === kind).length) / kinds.length);
@@ -86,7 +92,7 @@ function mixesOf(flags: BenchFlags): readonly Mix[] {
       rmws.map((rmw) => {
         if (write + rmw > 100)
           throw new UserError(
-            `${write} % writes and ${rmw} % read-modify-writes are more than all requests.`,
+            `${write} % writes and ${rmw} % read-modify-writes add up to more than 100 %.`,
           );
         return { ...common, chosen: each, writes: write, rmws: rmw };
       }),
@@ -99,9 +105,6 @@ function distributions(flags: BenchFlags): Mix['chosen'][] {
     const exponent = Number(/^zipf:(.+)$/.exec(text)?.[1] ?? (text === 'zipf' ? 0.99 : Number.NaN));
     if (text === 'uniform' || text === 'latest') return text;
     if (exponent > 0 && exponent < 10) return exponent;
-    throw new UserError(
-      `--key-dist ${text}: there is no such distribution.`,
-      'Give uniform, latest, or zipf:0.99.',
-    );
+    throw new UserError(`Invalid --key-dist "${text}".`, 'Expected uniform, latest or zipf:0.99.');
   });
 }

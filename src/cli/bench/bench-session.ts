@@ -1,4 +1,4 @@
-/** `hermes bench` from parsed flags to figures: announces the duration, measures, and cleans up on Ctrl-C. */
+/** Runs `hermes bench` from its parsed flags: prints the estimated duration, measures, and cleans up on Ctrl-C. */
 import { arch, cpus, loadavg, platform, totalmem } from 'node:os';
 import { duration } from '../../base/figures.ts';
 import { bench, expectedMs } from '../../bench/bench.ts';
@@ -13,12 +13,12 @@ import { benchPlanOf, figuresPlanOf } from './bench-flags.ts';
 import type { BenchFlags } from './flags.ts';
 
 export interface BenchView {
-  /** The command as it was typed, to be repeated. */
+  /** The command line, recorded so that the benchmark can be repeated. */
   readonly command: string;
   readonly tell: (line: string) => void;
 }
 
-/** What to measure, and how long it takes. */
+/** A planned measurement and its estimated duration. */
 interface Work {
   readonly ms: number;
   readonly limited: boolean;
@@ -28,7 +28,7 @@ interface Work {
 export async function benchSession(flags: BenchFlags, view: BenchView): Promise<BenchDocument> {
   const work = await workOf(flags);
   const groups = work.limited ? cpuGroups() : undefined;
-  if (typeof groups === 'string') view.tell(`replicas have no equal CPU: ${groups}`);
+  if (typeof groups === 'string') view.tell(`cannot give the replicas equal CPU shares: ${groups}`);
   const about = {
     hermesBench: 1,
     command: view.command,
@@ -37,7 +37,7 @@ export async function benchSession(flags: BenchFlags, view: BenchView): Promise<
     loadBefore: Math.round((loadavg()[0] ?? 0) * 10) / 10,
     equalCpu: typeof groups === 'function' || (groups ?? false),
   } as const;
-  view.tell(`this takes about ${duration(work.ms)}`);
+  view.tell(`estimated duration: ${duration(work.ms)}`);
   const makeGroup = typeof groups === 'function' ? groups : undefined;
   using signals = listenToSignals(() => view.tell('cleaning up'));
   const signal = AbortSignal.any([signals.interrupt, signals.abort]);
@@ -77,7 +77,7 @@ async function workOf(flags: BenchFlags): Promise<Work> {
 const CRASH_MS = 8_000;
 const CRASH_ROUNDS = 3;
 
-/** The machine on which it ran. */
+/** Describes this machine. */
 function machineText(): string {
   const gb = Math.round(totalmem() / 2 ** 30);
   const model = cpus()[0]?.model ?? 'unknown';

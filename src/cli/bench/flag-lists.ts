@@ -1,4 +1,4 @@
-/** Flags that take several values, separated by commas. */
+/** Parses comma-separated flag values. */
 import { UserError } from '../../base/user-error.ts';
 
 export function words(text: string): string[] {
@@ -12,13 +12,13 @@ export function numbers(flag: string, text: string, least: number, most: number)
   const all = text.split(',').map((word) => (word.trim() === '' ? Number.NaN : Number(word)));
   if (all.every((each) => each >= least && each <= most)) return all;
   throw new UserError(
-    `--${flag} ${text}: give a number from ${least} to ${most}.`,
-    `Several are parted by commas: --${flag} ${least},${Math.min(most, least + 2)}.`,
+    `Invalid --${flag} "${text}": expected a number from ${least} to ${most}.`,
+    `Separate several values with commas: --${flag} ${least},${Math.min(most, least + 2)}.`,
   );
 }
 
 export function seconds(flag: string, text: string, least: number): number {
   const found = Number(text);
   if (text.trim() !== '' && found >= least && found <= 3600) return found;
-  throw new UserError(`--${flag} ${text}: give seconds, from ${least} to 3600.`);
+  throw new UserError(`Invalid --${flag} "${text}": expected ${least} to 3600 seconds.`);
 }

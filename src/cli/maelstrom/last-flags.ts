@@ -1,4 +1,4 @@
-/** If a flag is given twice the last one counts, as in Maelstrom; oclif would refuse it. */
+/** Lets the last occurrence of a repeated flag win, as in Maelstrom. oclif would reject the repetition. */
 
 interface Known {
   readonly type: string;
@@ -6,7 +6,9 @@ interface Known {
   readonly multiple?: boolean;
 }
 
-/** The words without flags that are repeated later. What follows `--` is for the node. */
+/**
+ * Removes all but the last occurrence of each single-valued flag. Arguments after `--` belong to the node and are kept.
+ */
 export function lastOfEach(
   words: readonly string[],
   flags: Readonly<Record<string, Known>>,

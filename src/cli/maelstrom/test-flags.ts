@@ -1,77 +1,89 @@
-/** Flags of all tests of nodes, with Maelstrom's names. The command itself adds the workload and the program. */
+/**
+ * The flags shared by all Maelstrom test commands, with Maelstrom's names. Each command adds its own workload and
+ * program flags.
+ */
 import { Flags } from '../oclif.ts';
 
 const TOPOLOGIES = ['grid', 'line', 'total', 'tree', 'tree2', 'tree3', 'tree4'] as const;
 
 export const TEST_FLAGS = {
-  'node-count': Flags.integer({ summary: 'nodes n0, n1, …', min: 1 }),
+  'node-count': Flags.integer({ summary: 'number of nodes, named n0, n1, …', min: 1 }),
   node: Flags.string({
     char: 'n',
-    summary: 'name of a node; give it several times (default: n1 to n5)',
+    summary: 'node name; may be repeated (default: n1 to n5)',
     multiple: true,
     multipleNonGreedy: true,
   }),
-  nodes: Flags.string({ summary: 'names of nodes, with commas' }),
-  'nodes-file': Flags.string({ summary: 'a file with the names of nodes' }),
-  concurrency: Flags.string({ summary: 'clients; 2n: two for each node', default: '1n' }),
-  'time-limit': Flags.integer({ summary: 'seconds of load', default: 60, min: 0 }),
-  rate: Flags.string({ summary: 'requests per second, all clients together', default: '5' }),
+  nodes: Flags.string({ summary: 'comma-separated node names' }),
+  'nodes-file': Flags.string({ summary: 'file that lists the node names' }),
+  concurrency: Flags.string({ summary: 'number of clients; 2n means two per node', default: '1n' }),
+  'time-limit': Flags.integer({
+    summary: 'duration of the workload, in seconds',
+    default: 60,
+    min: 0,
+  }),
+  rate: Flags.string({ summary: 'total requests per second across all clients', default: '5' }),
   nemesis: Flags.string({
-    summary: 'faults, with commas: partition, kill, pause (default: none)',
+    summary: 'comma-separated faults: partition, kill, pause (default: none)',
     multiple: true,
     multipleNonGreedy: true,
     default: [],
   }),
   'nemesis-interval': Flags.string({
-    summary: 'mean seconds between two steps of the nemesis',
+    summary: 'mean interval between nemesis operations, in seconds',
     default: '10',
   }),
-  latency: Flags.integer({ summary: 'mean latency between servers, ms', default: 0, min: 0 }),
+  latency: Flags.integer({ summary: 'mean latency between servers, in ms', default: 0, min: 0 }),
   'latency-dist': Flags.option({
-    summary: 'how latencies are spread',
+    summary: 'latency distribution',
     options: ['constant', 'uniform', 'exponential'] as const,
     default: 'constant' as const,
   })(),
   availability: Flags.string({
-    summary: 'least share of requests that must succeed, 0 to 1, or total',
+    summary: 'minimum fraction of requests that must succeed: 0 to 1, or total',
   }),
   topology: Flags.option({
-    summary: 'whom broadcast nodes are told to talk to',
+    summary: 'network topology to suggest to broadcast nodes',
     options: TOPOLOGIES,
     default: 'grid' as const,
   })(),
   'consistency-models': Flags.string({
-    summary: 'models that transactions must not refute, with commas',
+    summary: 'comma-separated consistency models that transactions must satisfy',
     multiple: true,
     multipleNonGreedy: true,
     default: ['strict-serializable'],
   }),
-  'key-count': Flags.integer({ summary: 'keys in use at a time', default: 10, min: 1, max: 30 }),
+  'key-count': Flags.integer({
+    summary: 'number of keys in use at a time',
+    default: 10,
+    min: 1,
+    max: 30,
+  }),
   'max-txn-length': Flags.integer({
-    summary: 'steps in a transaction at most',
+    summary: 'maximum number of operations per transaction',
     default: 4,
     min: 1,
   }),
   'max-writes-per-key': Flags.integer({
-    summary: 'writes after which a key gives way to a new one',
+    summary: 'number of writes after which a key is replaced by a new one',
     default: 16,
     min: 1,
   }),
   'test-count': Flags.integer({
-    summary: 'repeat the test; stops at the first that is not valid',
+    summary: 'number of times to run the test; stops at the first run that is not valid',
     default: 1,
     min: 1,
   }),
-  seed: Flags.string({ summary: 'repeats requests, delays and cuts of a test' }),
+  seed: Flags.string({ summary: 'seed for the requests, delays and partitions' }),
   'quick-recovery': Flags.boolean({
-    summary: 'end the pause before the last reads once the nodes are silent',
+    summary: 'start the final reads as soon as the nodes stop sending messages',
   }),
-  store: Flags.string({ summary: 'folder of the recorded tests', default: 'store' }),
+  store: Flags.string({ summary: 'directory of recorded tests', default: 'store' }),
   'log-stderr': Flags.boolean({ summary: 'print what nodes write to stderr' }),
   'log-net-send': Flags.boolean({ summary: 'print messages as they are sent' }),
-  'log-net-recv': Flags.boolean({ summary: 'print messages as they arrive' }),
+  'log-net-recv': Flags.boolean({ summary: 'print messages as they are received' }),
   'logging-json': Flags.boolean({ summary: 'write jepsen.log as JSON lines' }),
-  // Jepsen's flags for machines that it reaches by ssh: accepted, and ignored.
+  // Jepsen's SSH flags are accepted for compatibility and ignored.
   'leave-db-running': Flags.boolean({ hidden: true }),
   username: Flags.string({ hidden: true }),
   password: Flags.string({ hidden: true }),

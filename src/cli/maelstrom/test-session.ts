@@ -1,6 +1,6 @@
 /**
- * Runs tests of nodes in a terminal, with a line of progress. The first Ctrl-C ends the load, and what was recorded is
- * judged; a second one ends the test at once.
+ * Runs Maelstrom tests in a terminal with a progress line. The first Ctrl-C stops the workload and checks the history
+ * so far; a second one aborts the test.
  */
 import { type LiveLine, QUIET_MS, liveLine, runTest } from '../../maelstrom/command.ts';
 import type { TestResult } from '../../maelstrom/run-test.ts';
@@ -12,7 +12,7 @@ import type { TEST_FLAGS } from './test-flags.ts';
 
 export interface TestSession {
   run(test: TestOptions): Promise<TestResult>;
-  /** True: the user pressed Ctrl-C. */
+  /** Whether the user has pressed Ctrl-C. */
   readonly interrupted: boolean;
 }
 
@@ -22,7 +22,7 @@ export async function testSession<T>(
 ): Promise<T> {
   const line: LiveLine = liveLine(process.stderr);
   using signals = listenToSignals(() =>
-    line.note('Finishing: what was recorded is judged. Once more ends it at once.'),
+    line.note('Stopping and checking the history so far. Press Ctrl-C again to abort.'),
   );
   const { interrupt: signal, abort } = signals;
   const log = {
@@ -43,9 +43,9 @@ export async function testSession<T>(
           { signal, abort, note: (text) => line.note(text), progress: (at) => line.show(at) },
         );
         line.close();
-        // Without drawings the verdict still stands.
+        // A failure to draw the charts does not affect the verdict.
         await writePictures(result.folder, test, result).catch((error: Error) =>
-          line.note(`No pictures of the test: ${error.message}`),
+          line.note(`Cannot write the test's charts: ${error.message}`),
         );
         return result;
       },

@@ -1,4 +1,4 @@
-/** What becomes of an operation, by what its client is told. */
+/** Derives an operation's completion from the response that its client received. */
 import type { Invocation, TestEvent } from '../history.ts';
 import { MalformedAnswer, NoAnswer, RpcError } from '../../harness/wire/node-protocol/errors.ts';
 import type { Client, MaelstromWorkload } from '../workloads/workload.ts';
@@ -10,7 +10,7 @@ export interface Connected {
   readonly client: Client;
 }
 
-/** Never throws: whatever goes wrong is an outcome. */
+/** Performs an operation. It never throws, because every error maps to a `fail` or `info` completion. */
 export async function completionOf(
   { workload, client }: Connected,
   op: Invocation,

@@ -1,4 +1,7 @@
-/** A client's line to the network: one request open at a time, answers matched by number, late ones dropped. */
+/**
+ * A client's connection to the network. It has one request in flight, matches responses by message ID and drops late
+ * ones.
+ */
 import type { Post } from '../network/network.ts';
 import { NoAnswer } from '../../harness/wire/node-protocol/errors.ts';
 import { type AnswerForm, checkedAnswer } from '../../harness/wire/node-protocol/form.ts';
@@ -20,7 +23,7 @@ export class Connection {
     });
   }
 
-  /** Throws `NoAnswer`, `RpcError` or `MalformedAnswer`. */
+  /** Sends a request and returns the validated response. Throws `NoAnswer`, `RpcError` or `MalformedAnswer`. */
   async ask(
     node: string,
     type: string,
@@ -38,7 +41,7 @@ export class Connection {
       this.#network.send({ src: this.name, dest: node, body: request });
     });
     this.#take = undefined;
-    if (body === undefined) throw new NoAnswer(`no answer within ${timeoutMs} ms`);
+    if (body === undefined) throw new NoAnswer(`no response within ${timeoutMs} ms`);
     return checkedAnswer(node, request, body, form);
   }
 

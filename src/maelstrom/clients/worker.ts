@@ -1,6 +1,6 @@
 /**
- * One client at work: it carries out operations one after the other and records what became of each. After an
- * unknown outcome it goes on as another process, over a new connection.
+ * A worker runs one client's operations sequentially and records their completions. After an indeterminate outcome, it
+ * continues as a new process on a new connection.
  */
 import type { Invocation, TestEvent } from '../history.ts';
 import type { Network } from '../network/network.ts';
@@ -9,13 +9,13 @@ import { completionOf } from './completion.ts';
 import { Connection } from './connection.ts';
 
 export interface WorkerOptions {
-  /** Which of the clients, from 0. */
+  /** The client's zero-based index. */
   readonly client: number;
   readonly node: string;
   readonly network: Network;
   readonly workload: MaelstromWorkload;
   readonly options: WorkloadOptions;
-  /** A name that no client had before. */
+  /** Returns an unused client name. */
   readonly nextName: () => string;
   readonly record: (event: Omit<TestEvent, 'index' | 'time'>) => TestEvent;
 }

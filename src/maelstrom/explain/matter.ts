@@ -1,4 +1,4 @@
-/** Of all messages of a test those that have to do with one problem, as a trace that can be drawn. */
+/** Selects the messages that are relevant to a problem and converts them to a trace for a diagram. */
 import type { TraceEvent } from '../../base/trace-event.ts';
 import type { TestEvent } from '../history.ts';
 import type { JournalEvent } from '../network/journal.ts';
@@ -11,10 +11,10 @@ import {
 } from '../../harness/wire/node-protocol/message.ts';
 import type { Problem } from '../workloads/workload.ts';
 
-/** A message with what became of it. */
+/** A message with the times at which it was sent and delivered or dropped. */
 export interface Letter extends Message {
   readonly id: number;
-  /** Microseconds since the test began. */
+  /** The send time, in µs since the test began. */
   readonly sentAt: number;
   readonly arrivedAt?: number;
   readonly lostAt?: number;
@@ -30,7 +30,7 @@ export function lettersOf(journal: Iterable<JournalEvent>): Letter[] {
   return letters;
 }
 
-/** Those between clients and nodes that belong to the operations, and those between nodes that are about it. */
+/** Returns the client messages of the problem's operations and the inter-node messages that concern it. */
 export function lettersThatMatter(
   letters: readonly Letter[],
   { operations, about }: Problem,
@@ -52,7 +52,7 @@ export function lettersThatMatter(
   });
 }
 
-/** The same in the vocabulary of diagrams. */
+/** Converts messages to the trace events that diagrams use. */
 export function traceOf(letters: readonly Letter[]): TraceEvent[] {
   const events = letters.flatMap((letter): TraceEvent[] => {
     const { id, src, dest, body, sentAt, arrivedAt, lostAt } = letter;
@@ -76,12 +76,12 @@ export function traceOf(letters: readonly Letter[]): TraceEvent[] {
   return events.sort((a, b) => a.at - b.at);
 }
 
-/** What a message says, short. */
+/** Returns a short summary of a message body. */
 export function textOf(body: Body, most = 32): string {
   return `${String(body.type)} ${fieldsOf(body, most)}`.trim();
 }
 
-/** What a body says besides its type and numbers. */
+/** Formats a body's fields, except its type and message IDs. */
 function fieldsOf(
   { type: _type, msg_id: _id, in_reply_to: _to, ...fields }: Body,
   most = 32,

@@ -1,4 +1,4 @@
-/** The end of a test in words: why it failed, what it reached, and what might deceive. */
+/** Formats the summary of a test: why it failed, how it compares with a challenge's limits, and any caveats. */
 import { drawText } from '../../base/diagram/draw-text.ts';
 import { wrap } from '../../base/wrap.ts';
 import type { Measured } from '../challenges.ts';
@@ -12,14 +12,14 @@ import { type Letter, lettersThatMatter, traceOf } from './matter.ts';
 const COLUMNS = 100;
 const ROWS = 30;
 
-/** Scripts look for these sentences. */
+/** Returns Maelstrom's closing line verbatim, because scripts match on it. */
 export function closingLine(valid: Valid): string {
   if (valid === true) return 'Everything looks good! ヽ(‘ー`)ノ';
   if (valid === false) return 'Analysis invalid! (ﾉಥ益ಥ）ﾉ ┻━┻';
   return 'Errors occurred during analysis, but no anomalies found. ಠ~ಠ';
 }
 
-/** The problems in sentences, and for the first a diagram of the messages that have to do with it. */
+/** Explains the problems, with a diagram of the messages relevant to the first one. */
 export function whyText(
   { problems, history }: Pick<Judged, 'problems' | 'history'>,
   letters: readonly Letter[],
@@ -27,7 +27,7 @@ export function whyText(
   const [first] = problems;
   if (first === undefined) return '';
   const sentences = problems.slice(0, 5).flatMap(({ why }) => ['', ...paragraph(why)]);
-  const more = problems.length > 5 ? ['', `and ${problems.length - 5} more of the kind`] : [];
+  const more = problems.length > 5 ? ['', `and ${problems.length - 5} more problems`] : [];
   const drawn = diagramOf(first, letters, history);
   return ['Why', ...sentences, ...more, ...(drawn === '' ? [] : ['', drawn.trimEnd()]), ''].join(
     '\n',
@@ -50,14 +50,14 @@ function diagramOf(
   return some.length === 0 ? '' : drawText(traceOf(some), { rows: ROWS, keyless: true });
 }
 
-/** Of a run that has just ended. */
+/** The facts that are only known right after a run and are not stored. */
 export interface RunFacts extends Pick<TestResult, 'lost' | 'load' | 'lateMs'> {
   readonly options: TestOptions;
-  /** The pause before the last reads was cut short. */
+  /** Whether the recovery period before the final reads was shortened. */
   readonly quick?: boolean;
 }
 
-/** What a person should know whatever the verdict. */
+/** Returns the caveats that apply regardless of the verdict. */
 export function remarksText(
   { history, valid }: Pick<Judged, 'history' | 'valid'>,
   { options, lost, load, lateMs, quick }: RunFacts,
@@ -65,26 +65,26 @@ export function remarksText(
   const remarks: string[] = [];
   if (options.nemesis.includes('partition') && options.nodes.length > 1 && lost === 0) {
     const none = history.some(({ f }) => f === 'start-partition')
-      ? 'The partitions lost no message: this run says nothing of them.'
-      : 'No partition fell into this run.';
+      ? 'The partitions dropped no messages, so this run did not test them.'
+      : 'No partition occurred during this run.';
     remarks.push(`${none} Try a shorter --nemesis-interval or a longer --time-limit.`);
   }
   if (load.due > 20 && load.made < 0.9 * load.due)
     remarks.push(
-      `Clients were busy: ${load.made} of ${load.due} requests were made. More --concurrency, or faster answers, would keep to --rate.`,
+      `The clients could not sustain --rate: they sent ${load.made} of ${load.due} requests. Increase --concurrency or make the nodes respond faster.`,
     );
   if (lateMs > 50)
     remarks.push(
-      `This machine was busy: messages came up to ${Math.round(lateMs)} ms late. Latencies are too high by that.`,
+      `This machine was overloaded: messages were delivered up to ${Math.round(lateMs)} ms late, which inflates the latencies.`,
     );
   if (quick === true && valid === false && history.some(({ final }) => final))
     remarks.push(
-      'The pause before the last reads was cut short. Nodes that speak seldom may have had more to say: give them the whole pause.',
+      'The recovery period before the final reads was shortened. Nodes that gossip infrequently may not have converged; allow the full period.',
     );
   return remarks;
 }
 
-/** Each limit of a challenge, what was reached, pass or fail. */
+/** Formats each limit of a challenge with the measured value and whether it passed. */
 export function challengeText(title: string, valid: Valid, limits: readonly Measured[]): string {
   const rows = limits.map(({ name, below, unit, value, passed }) => {
     const said = value === undefined ? 'not measured' : `${round(value)} ${unit}`.trimEnd();

@@ -1,4 +1,4 @@
-/** How often consumers were shown the same message: once is what they hope for. */
+/** Counts how often each consumer received the same message. Ideally it is exactly once. */
 import { within } from '../../base/within.ts';
 import type { TestEvent } from '../history.ts';
 import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
@@ -6,8 +6,8 @@ import { fromJson } from '../store/edn-text.ts';
 import { pollsOf } from '../workloads/log-steps.ts';
 
 /**
- * As Jepsen has it: how many messages a process was shown once, twice, …, and by key those that one was shown more
- * than once. The reads at the end begin at the first offset, as new processes.
+ * Returns Jepsen's consume counts: the distribution of deliveries per process and message, and the duplicates by key.
+ * The final reads start at the first offset, but as new processes.
  */
 export function consumeCounts(history: readonly TestEvent[]): object {
   const counts = new Map<string, { key: string; message: unknown; count: number }>();

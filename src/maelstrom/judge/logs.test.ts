@@ -19,7 +19,7 @@ const kinds = (...ops: Op[]): unknown =>
     .problems.map(({ kind }) => kind)
     .filter((kind, i, all) => all.indexOf(kind) === i);
 
-test('a log that shows everything in order is valid, whatever the gaps between offsets', () => {
+test('accepts a log that is read in order, even with gaps between offsets', () => {
   expect(kinds(send(0, 1, 0), send(1, 2, 5), poll(2, [0, 1], [5, 2]))).toEqual([]);
   expect(kinds(send(0, 1, 0), poll(2, [0, 1]), send(1, 2, 5), poll(2, [5, 2]))).toEqual([]);
 });
@@ -62,7 +62,7 @@ test.each<[string, Op[]]>([
   expect(judgeLogs(sequential(ops)).results['valid?']).toBe(false);
 });
 
-test('after an assignment a jump is no error', () => {
+test('allows a poll to skip offsets after an assignment', () => {
   const [a, b] = [
     [0, 1],
     [1, 2],

@@ -1,6 +1,6 @@
 /**
- * What can be wrong with append-only logs, by Jepsen's names. Offsets give the order of a log; gaps in them are
- * no error. From them follows which messages a reader must have met.
+ * Checks append-only logs for the anomalies of Jepsen's Kafka workload. Offsets define the order of a log, and thus the
+ * messages that a consumer must see; gaps between offsets are allowed.
  */
 import { within } from '../../base/within.ts';
 import type { TestEvent } from '../history.ts';
@@ -12,7 +12,7 @@ import type { Judgement, Problem } from '../workloads/workload.ts';
 import { consumeCounts } from './consume-counts.ts';
 import { lagsOf, worstOf } from './realtime-lag.ts';
 
-/** Names in the order in which they are told: the worst first. */
+/** The anomaly types in reporting order, most severe first. */
 const KINDS = [
   'lost-write',
   'unseen',
@@ -32,7 +32,7 @@ interface Found extends Problem {
   readonly key: string;
 }
 
-/** How many of a kind are listed. */
+/** The maximum number of anomalies listed per type. */
 const LISTED = 8;
 
 export function judgeLogs(history: readonly TestEvent[]): Judgement {
@@ -75,10 +75,10 @@ interface Sent {
   readonly event: TestEvent;
 }
 
-/** One log: its offsets in order, and what stands there. */
+/** One log, with its sorted offsets and the messages at each. */
 class Log {
   readonly offsets: number[];
-  /** Texts of the messages at each place. */
+  /** The serialized messages at each position. */
   readonly at: Set<string>[];
   readonly first = new Map<string, number>();
   readonly last = new Map<string, number>();
@@ -97,7 +97,7 @@ class Log {
 class Logs {
   readonly #history: readonly TestEvent[];
   readonly #logs = new Map<string, Log>();
-  /** By key and message: who sent it, and who read it first. */
+  /** The send and the first poll of each message, by key. */
   readonly #sent = new Map<string, Map<string, Sent>>();
   readonly #read = new Map<string, Map<string, TestEvent>>();
   readonly #strangers: string[] = [];
@@ -131,7 +131,7 @@ class Logs {
       for (const [message, event] of read)
         if (this.#sent.get(key)?.has(message) !== true)
           this.#strangers.push(
-            `${event.node} shows ${message} in the log ${key}, which nobody sent. Maelstrom lets that pass.`,
+            `${event.node} returned ${message} from log ${key}, but no client sent it. Maelstrom does not treat this as an error.`,
           );
   }
 
@@ -139,7 +139,7 @@ class Logs {
     return this.#strangers.slice(0, 3);
   }
 
-  /** Acknowledged, and nobody has read it; lost, if somebody read what stands behind it. */
+  /** Finds acknowledged messages that were never polled. They are also lost if a later offset was polled. */
   *lost(): Iterable<Found> {
     for (const [key, sent] of this.#sent) {
       const log = this.#logs.get(key);
@@ -149,12 +149,12 @@ class Logs {
       const reader = beyond === undefined ? undefined : read.get(beyond);
       for (const [id, { message, event }] of sent) {
         if (event.type !== 'ok' || read.has(id)) continue;
-        const told = `${shown(message)} was acknowledged at offset ${sendOf(event)?.offset} of the log ${key} by ${event.node}, but no poll shows it`;
+        const told = `${event.node} acknowledged ${shown(message)} at offset ${sendOf(event)?.offset} of log ${key}, but no poll returned it`;
         if (reader !== undefined && (log?.last.get(id) ?? Infinity) <= bound) {
-          const why = `${told}, although ${reader.node} showed offset ${log?.offsets[bound]}.`;
+          const why = `${told}, although ${reader.node} returned offset ${log?.offsets[bound]}.`;
           yield { kind: 'lost-write', key, why, operations: invocationsOf(event, reader) };
         }
-        const why = `${told} up to the end.`;
+        const why = `${told} by the end of the test.`;
         yield { kind: 'unseen', key, why, operations: invocationsOf(event) };
       }
     }
@@ -165,7 +165,7 @@ class Logs {
       for (const [place, messages] of log.at.entries()) {
         const [a = '', b] = messages;
         if (b === undefined) continue;
-        const why = `Offset ${log.offsets[place]} of the log ${key} held ${a} for one client and ${b} for another.`;
+        const why = `Offset ${log.offsets[place]} of log ${key} held ${a} for one client and ${b} for another.`;
         yield { kind: 'inconsistent-offsets', key, why, operations: this.#around(key, a, b) };
       }
   }
@@ -175,18 +175,18 @@ class Logs {
       for (const [message, first] of log.first) {
         const last = log.last.get(message) as number;
         if (first === last) continue;
-        const why = `${message} stands twice in the log ${key}: at offsets ${log.offsets[first]} and ${log.offsets[last]}.`;
+        const why = `${message} appears twice in log ${key}, at offsets ${log.offsets[first]} and ${log.offsets[last]}.`;
         yield { kind: 'duplicate', key, why, operations: this.#around(key, message) };
       }
   }
 
-  /** A send that certainly failed was read. */
+  /** Finds aborted reads: polls that returned a message whose send definitely failed. */
   *aborted(): Iterable<Found> {
     for (const [key, sent] of this.#sent)
       for (const [id, { message, event }] of sent) {
         const reader = this.#read.get(key)?.get(id);
         if (event.type !== 'fail' || reader === undefined) continue;
-        const why = `${event.node} refused ${shown(message)} for the log ${key}, but ${reader.node} shows it.`;
+        const why = `${event.node} rejected ${shown(message)} for log ${key}, but ${reader.node} returned it.`;
         yield { kind: 'G1a', key, why, operations: invocationsOf(event, reader) };
       }
   }
@@ -204,7 +204,7 @@ class Logs {
     }
   }
 
-  /** What each client, one operation after the other, polled and sent. */
+  /** Finds skips and reorderings between each client's consecutive polls and sends. */
   *betweenOperations(): Iterable<Found> {
     const polled = new Map<string, Sent>();
     const sent = new Map<string, Sent>();
@@ -225,7 +225,7 @@ class Logs {
         const { key, message } = send;
         const last = sent.get(`${process} ${key}`);
         if (last !== undefined && (this.#step(key, last.message, message) ?? 1) < 1) {
-          const why = `A client sent ${shown(message)} to the log ${key} after ${shown(last.message)}, but it stands before it.`;
+          const why = `A client sent ${shown(message)} to log ${key} after ${shown(last.message)}, but it has a lower offset.`;
           const operations = invocationsOf(last.event, event);
           yield { kind: 'nonmonotonic-send', key, why, operations };
         }
@@ -244,7 +244,7 @@ class Logs {
     }
   }
 
-  /** From one message of a log to another; undefined: that is not known. */
+  /** Returns the distance between two messages in a log, or undefined if either position is unknown. */
   #step(key: string, from: unknown, to: unknown): number | undefined {
     const places = this.#logs.get(key)?.last;
     const [a, b] = [places?.get(jsonKey(from)), places?.get(jsonKey(to))];
@@ -261,16 +261,16 @@ class Logs {
     const log = this.#logs.get(key) as Log;
     const begin = (log.last.get(jsonKey(from)) as number) + 1;
     const skipped = log.at.slice(begin, begin + step - 1).map(([...m]) => m.join(' or '));
-    const where = inside === '' ? 'One client polled' : 'One poll showed';
+    const where = inside === '' ? 'One client polled' : 'One poll returned';
     const why =
       step > 1
-        ? `${where} ${shown(to)} of the log ${key} right after ${shown(from)} and never met ${skipped.slice(0, 5).join(', ')}.`
-        : `${where} ${shown(to)} of the log ${key} after ${shown(from)}, which does not stand before it.`;
+        ? `${where} ${shown(to)} from log ${key} directly after ${shown(from)}, skipping ${skipped.slice(0, 5).join(', ')}.`
+        : `${where} ${shown(to)} from log ${key} after ${shown(from)}, which does not precede it in the log.`;
     const kind = `${inside}${step > 1 ? 'poll-skip' : 'nonmonotonic-poll'}` as const;
     return { kind, key, why, operations: invocationsOf(...events) };
   }
 
-  /** Who sent these messages, and who read them. */
+  /** Returns the invocations that sent and first polled these messages. */
   #around(key: string, ...messages: readonly string[]): number[] {
     const events = messages.flatMap((message) => [
       this.#sent.get(key)?.get(message)?.event,

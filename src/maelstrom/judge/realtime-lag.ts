@@ -1,19 +1,19 @@
-/** How far consumers are behind: for how long a log had held something newer than what they had seen of it. */
+/** Measures consumer lag: how long a log has held a message newer than the last one that a consumer has seen. */
 import { within } from '../../base/within.ts';
 import type { TestEvent } from '../history.ts';
 import { fromJson } from '../store/edn-text.ts';
 import { highestOf } from '../workloads/log-steps.ts';
 
 export interface Lag {
-  /** Nanoseconds since the test began. */
+  /** The time in ns since the test began. */
   readonly time: number;
   readonly process: number;
   readonly key: string;
-  /** Nanoseconds, at least. */
+  /** A lower bound on the lag, in ns. */
   readonly lag: number;
 }
 
-/** At each poll that was answered, one for every key that the consumer follows. */
+/** Yields a lag for every assigned key at each successful poll. */
 export function* lagsOf(history: readonly TestEvent[]): Generator<Lag> {
   const since = known(history);
   const positions = new Map<number, Map<string, number>>();
@@ -36,7 +36,7 @@ export function* lagsOf(history: readonly TestEvent[]): Generator<Lag> {
   }
 }
 
-/** Per key, by offset: when it was there for certain. */
+/** Returns the time by which each offset of each key was known to exist. */
 function known(history: readonly TestEvent[]): ReadonlyMap<string, ReadonlyMap<number, number>> {
   const since = new Map<string, Map<number, number>>();
   for (const event of history) {
@@ -49,7 +49,7 @@ function known(history: readonly TestEvent[]): ReadonlyMap<string, ReadonlyMap<n
   return since;
 }
 
-/** As `results.edn` has it, in seconds. */
+/** Returns the worst lag in the format of `results.edn`, in seconds. */
 export function worstOf(lags: Iterable<Lag>): object {
   let worst: Lag | undefined;
   for (const each of lags) if (each.lag > (worst?.lag ?? 0)) worst = each;

@@ -1,4 +1,4 @@
-/** The whole of `results.edn`: what every test is asked, and what its workload says. */
+/** Builds `results.edn` from the checks common to all tests and the workload's own results. */
 import { worst } from '../../checkers/verdict.ts';
 import type { TestEvent } from '../history.ts';
 import type { Count, Traffic } from '../network/journal.ts';
@@ -8,12 +8,12 @@ import type { Judgement, Problem } from '../workloads/workload.ts';
 
 export type Valid = boolean | 'unknown';
 
-/** Part of the results, with its verdict. */
+/** A section of the results, with its verdict. */
 type Part = Readonly<Record<string, unknown>> & { readonly 'valid?': Valid };
 
 export interface Results extends Pick<Judgement, 'evidence' | 'documents'> {
   readonly valid: Valid;
-  /** As Maelstrom prints it. */
+  /** The results in Maelstrom's format. */
   readonly document: Readonly<Record<string, unknown>>;
   readonly problems: readonly Problem[];
   readonly remarks: readonly string[];
@@ -24,7 +24,7 @@ export interface Asked {
   readonly traffic: Traffic;
   readonly judgement: Judgement;
   readonly availability: number | undefined;
-  /** Nodes that wrote what is no message. */
+  /** The protocol violations of nodes that wrote invalid messages. */
   readonly broken: readonly string[];
 }
 
@@ -57,7 +57,7 @@ export function resultsOf({ history, traffic, judgement, availability, broken }:
   };
 }
 
-/** What was wrong with answers, the most frequent first, each with an example. */
+/** Reports the number of malformed responses, with the first as an example. */
 function exceptionsOf(clients: readonly TestEvent[]): Part {
   const malformed = clients.filter(({ exception }) => exception !== undefined);
   if (malformed.length === 0) return { 'valid?': true };
@@ -80,10 +80,10 @@ function counted(events: readonly TestEvent[]): Part {
   };
 }
 
-/** `crash` never succeeds, and need not. */
+/** The `crash` operation never succeeds and is exempt from the rule below. */
 const NEVER_OK = 'crash';
 
-/** Every kind of operation has to succeed at least once. */
+/** Counts operations by type and requires each type to succeed at least once. */
 function statsOf(clients: readonly TestEvent[]): Part {
   const kinds = Map.groupBy(clients, ({ f }) => f);
   const names = [...kinds].toSorted(([a], [b]) => (a < b ? -1 : 1));
@@ -97,10 +97,14 @@ function neverDone(clients: readonly TestEvent[]): Problem[] {
   return [...kinds].flatMap(([f, events]) => {
     if (f === NEVER_OK || events.some(({ type }) => type === 'ok')) return [];
     const bad = events.find(({ type }) => type !== 'invoke');
-    const why = bad?.exception ?? (bad?.error === undefined ? 'no answer' : shown(bad.error));
+    const why = bad?.exception ?? (bad?.error === undefined ? 'no response' : shown(bad.error));
     const of = bad?.of === undefined ? [] : [bad.of];
     return [
-      { kind: 'never-ok', why: `No "${f}" ever succeeded. The first: ${why}`, operations: of },
+      {
+        kind: 'never-ok',
+        why: `No "${f}" operation succeeded. The first error was: ${why}`,
+        operations: of,
+      },
     ];
   });
 }
@@ -118,7 +122,7 @@ function tooFew(part: Part, least: number | undefined): Problem[] {
   return [
     {
       kind: 'availability',
-      why: `The share of requests that succeeded is ${String(part['ok-fraction'])}; --availability asks for ${asked}.`,
+      why: `The fraction of requests that succeeded is ${String(part['ok-fraction'])}, but --availability requires ${asked}.`,
       operations: [],
     },
   ];

@@ -13,7 +13,7 @@ const judge = (history: readonly TestEvent[]): Record<string, unknown> => {
 const add = (value: number, ending: Op[3] = { ok: value }): Op => [0, 'broadcast', value, ending];
 const read = (process: number, ...ok: number[]): Op => [process, 'read', null, { ok }];
 
-test('the read that began last decides what is lost', () => {
+test('uses the last read to begin to decide whether an element is lost', () => {
   expect(judge(sequential([add(1), read(1, 1), read(2)]))).toEqual({
     valid: false,
     lost: [1],
@@ -26,17 +26,17 @@ test('the read that began last decides what is lost', () => {
   });
 });
 
-test('what nobody confirmed and nobody saw is not lost; without a stable element there is no verdict', () => {
+test('does not count an unacknowledged, unseen element as lost, and returns unknown without a stable element', () => {
   expect(judge(sequential([add(1, 'info'), read(1)]))).toEqual({
     valid: 'unknown',
     lost: [],
     never: [1],
   });
-  // Seen once, it was there, confirmed or not.
+  // An element that was read once is known to exist, even without an acknowledgement.
   expect(judge(sequential([add(1, 'info'), read(1, 1), read(2)]))['lost']).toEqual([1]);
 });
 
-test('a node that lacks something at the end is named though the test is valid', () => {
+test('reports a node that is missing elements at the end of a valid test', () => {
   const last = (process: number, ...ok: number[]): Op => [
     process,
     'read',
@@ -52,7 +52,7 @@ test('a node that lacks something at the end is named though the test is valid',
   expect(remarks).toEqual([expect.stringContaining('n1 lacks 1 at the end')]);
 });
 
-/** The rules word by word: every element against every read. */
+/** A naive reference implementation that compares every element with every read. */
 function slowly(history: readonly TestEvent[]): { lost: number[]; never: number[] } {
   const adds = history.filter(({ f, type }) => f === 'broadcast' && type === 'invoke');
   const fates = adds.map(({ value, index }) => {
@@ -77,7 +77,7 @@ function slowly(history: readonly TestEvent[]): { lost: number[]; never: number[
   return { lost: of('lost'), never: of('never') };
 }
 
-test('agrees with the rules taken word by word on any history', () => {
+test('agrees with the reference implementation on random histories', () => {
   const elements = [0, 1, 2, 3];
   const ops = fc.array(
     fc.oneof(
@@ -98,7 +98,7 @@ test('agrees with the rules taken word by word on any history', () => {
           if (next >= elements.length) return [];
           return [[i, 'broadcast', next, oks.next().value ? { ok: next++ } : (next++, 'info')]];
         });
-        // Each operation ends a few steps after it began.
+        // Each operation completes a few steps after its invocation.
         const steps = all
           .flatMap((op, i) => [
             { at: 2 * i, step: ['invoke', i, op] as const },

@@ -1,8 +1,7 @@
 /**
- * What became of each element of a set that only grows, by Jepsen's rules (`set-full`). An element is known once
- * its addition was acknowledged or a read showed it. It is stable if the read that began last among those that
- * show it began after all that do not; lost if it is known and the other way round. So the final read that began
- * last decides.
+ * Classifies each element of a grow-only set by the rules of Jepsen's `set-full`. An element is known once its add is
+ * acknowledged or a read returns it. It is stable if the last read to include it began after every read that omits it,
+ * and lost if it is known and the reverse holds. The final read that began last therefore decides.
  */
 import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
 import { shown } from '../../harness/wire/node-protocol/message.ts';
@@ -14,10 +13,10 @@ interface Element {
   readonly value: unknown;
   readonly add: TestEvent;
   known?: TestEvent;
-  /** Of the reads that show it, and of those that do not, the invocation of the one that began last. */
+  /** The invocations of the last reads to begin that included and that omitted the element. */
   present?: TestEvent;
   absent?: TestEvent;
-  /** The last read that was looked at and shows it. */
+  /** The index of the most recently processed read that included the element. */
   seenBy: number;
 }
 
@@ -26,13 +25,16 @@ type Fate = 'stable' | 'lost' | 'never-read';
 interface Result {
   readonly element: Element;
   readonly fate: Fate;
-  /** Milliseconds from when it was known until it was always, or never again, to be seen. */
+  /** The time in ms from when the element was known until it was permanently present or permanently absent. */
   readonly latency: number | undefined;
 }
 
 const POINTS = [0, 0.5, 0.95, 0.99, 1];
 
-/** `add`: the name of the operation that adds; `field`: where requests carry the element. */
+/**
+ * Checks a set history. `add` is the name of the add operation, and `field` is the request field that holds the
+ * element.
+ */
 export function judgeSet(history: readonly TestEvent[], add: string, field: string): Judgement {
   const { elements, twice } = follow(history, add);
   const results = elements.map(resultOf);
@@ -84,7 +86,7 @@ function follow(
         if (element === undefined) continue;
         if (element.seenBy === event.index && twice.length === 0)
           twice.push(
-            `${event.node} showed ${shown(item)} twice in one answer. Maelstrom lets that pass.`,
+            `${event.node} returned ${shown(item)} twice in one response. Maelstrom does not treat this as an error.`,
           );
         element.seenBy = event.index;
       }
@@ -119,7 +121,7 @@ function byValue(a: unknown, b: unknown): number {
   return typeof a === 'number' && typeof b === 'number' ? a - b : jsonKey(a) < jsonKey(b) ? -1 : 1;
 }
 
-/** Shares of all from 0 to 1, each with the latency that so many do not exceed. */
+/** Returns the latency at each quantile in `POINTS`, using Jepsen's rank rule. */
 function quantiles(latencies: readonly number[]): Map<number, number> {
   const sorted = latencies.toSorted((a, b) => a - b);
   const at = (point: number): number =>
@@ -153,11 +155,11 @@ function problemOf({ element }: Result, field: string): Problem {
   const { value, add, known, present, absent } = element;
   const missed = absent as TestEvent;
   const how =
-    known?.f === 'read' ? `had been shown by ${known.node}` : `was acknowledged by ${known?.node}`;
-  const after = present === undefined ? 'no read ever showed it' : 'no later read shows it';
+    known?.f === 'read' ? `was read from ${known.node}` : `was acknowledged by ${known?.node}`;
+  const after = present === undefined ? 'no read ever returned it' : 'no later read returned it';
   return {
     kind: 'lost',
-    why: `${shown(value)} is lost: it ${how} at ${seconds(known)}, but the read of ${missed.node} that began at ${seconds(missed)} does not show it, and ${after}.`,
+    why: `${shown(value)} is lost: it ${how} at ${seconds(known)}, but the read from ${missed.node} that began at ${seconds(missed)} did not return it, and ${after}.`,
     operations: [add.index, missed.index],
     about: (body) => jsonKey(body[field]) === jsonKey(value) || mentions(body, value),
   };
@@ -167,7 +169,7 @@ function seconds(event: TestEvent | undefined): string {
   return `${((event?.time ?? 0) / 1e9).toFixed(3)} s`;
 }
 
-/** Is the value anywhere in what a message says? */
+/** Returns whether the value occurs anywhere in a message body. */
 function mentions(body: object, value: unknown): boolean {
   const wanted = jsonKey(value);
   const within = (x: unknown, depth: number): boolean => {
@@ -184,7 +186,9 @@ function jsonKeyOfScalar(x: unknown): string | undefined {
   return typeof x === 'object' && x !== null ? undefined : jsonKey(x);
 }
 
-/** Nodes whose last read at the end lacks what is known: the rules let that pass where another node has it. */
+/**
+ * Reports nodes whose final read omits stable elements. The rules allow this if the deciding read was on another node.
+ */
 function behindAtTheEnd(history: readonly TestEvent[], elements: readonly Element[]): string[] {
   const last = new Map<string, TestEvent>();
   for (const event of history)
@@ -200,10 +204,10 @@ function behindAtTheEnd(history: readonly TestEvent[], elements: readonly Elemen
       ? []
       : [{ node, what: some(missing.map(({ value }) => shown(value))) }];
   });
-  // Nodes behind the same cut lack the same.
+  // Nodes on the same side of a partition are missing the same elements.
   return [...Map.groupBy(lacking, ({ what }) => what)].slice(0, 3).map(([what, nodes]) => {
     const who = some(nodes.map(({ node }) => node));
-    return `${who} ${nodes.length === 1 ? 'lacks' : 'lack'} ${what} at the end. Maelstrom passes this, since the read that decides was another node's.`;
+    return `${who} ${nodes.length === 1 ? 'is' : 'are'} missing ${what} at the end. Maelstrom accepts this because the deciding read was on another node.`;
   });
 }
 

@@ -1,4 +1,4 @@
-/** What nodes answer may be any JSON; histories hold less: an object becomes its text. */
+/** Converts a JSON value from a node to a history value. Histories cannot hold objects, so those are serialized. */
 import type { Value } from '../../base/operation.ts';
 import { jsonKey, rawNumber } from '../../harness/wire/node-protocol/json.ts';
 

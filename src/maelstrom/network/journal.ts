@@ -1,6 +1,6 @@
 /**
- * Every message that was sent, received or lost: counted, and written to a file as it happens, one JSON object
- * a line. The page, diagrams and replays are made of it.
+ * The journal counts every message that is sent, received or dropped and appends it to a JSON Lines file. The playback
+ * page, diagrams and replays are built from it.
  */
 import { createReadStream } from 'node:fs';
 import { join } from 'node:path';
@@ -10,12 +10,12 @@ import { type Message, isOfClient } from '../../harness/wire/node-protocol/messa
 import { GrowingFile } from '../store/growing-file.ts';
 
 export interface JournalEvent {
-  /** Microseconds since the test began. */
+  /** The time in µs since the test began. */
   readonly at: number;
   readonly type: 'send' | 'recv' | 'lost';
-  /** Of the message, from 0. */
+  /** The message's zero-based ID. */
   readonly id: number;
-  /** Of a send alone. */
+  /** The message itself, which only `send` events include. */
   readonly message?: Message;
 }
 
@@ -26,15 +26,14 @@ export interface Count {
 
 export interface Traffic {
   readonly clients: Count;
-  /** Between nodes, or a node and a service. */
+  /** The messages between nodes, or between a node and a service. */
   readonly servers: Count;
 }
 
-/** Counts messages. */
 class Counter implements Traffic {
   readonly clients = { sent: 0, received: 0 };
   readonly servers = { sent: 0, received: 0 };
-  /** Messages that a partition swallowed. */
+  /** The number of messages dropped by partitions. */
   lost = 0;
 
   add(type: JournalEvent['type'], message: Message): void {
@@ -47,7 +46,7 @@ class Counter implements Traffic {
 
 const NAME = 'messages.jsonl';
 
-/** The journal in the folder of a test. */
+/** Reads the journal from a test directory. */
 export async function readJournal(folder: string): Promise<JournalEvent[]> {
   const events: JournalEvent[] = [];
   for await (const line of createInterface({ input: createReadStream(join(folder, NAME)) }))
@@ -55,10 +54,10 @@ export async function readJournal(folder: string): Promise<JournalEvent[]> {
   return events;
 }
 
-/** A journal that was cut may not tell who sent what arrived. */
+/** A placeholder for a message whose send is missing from a truncated journal. */
 const UNKNOWN: Message = { src: '', dest: '', body: { type: '' } };
 
-/** How much was said, from a stored journal. */
+/** Counts the messages in a stored journal. */
 export function trafficOf(record: readonly JournalEvent[]): Traffic {
   const traffic = new Counter();
   const sent = new Map<number, Message>();

@@ -1,7 +1,7 @@
 /**
- * The network between nodes, services and clients. Each message between servers waits for a latency of its
- * own, so messages overtake each other. A partition swallows, silently, what would arrive while it lasts;
- * clients are never cut off.
+ * The network between nodes, services and clients. Each message between servers gets its own latency, so messages can
+ * be reordered. A partition silently drops the messages that would arrive while it is active. Clients are never
+ * partitioned.
  */
 import { type Random, random } from '../../base/random.ts';
 import { within } from '../../base/within.ts';
@@ -9,9 +9,9 @@ import { type Message, isOfClient } from '../../harness/wire/node-protocol/messa
 import type { Journal } from './journal.ts';
 import type { Grudge } from './partitions.ts';
 
-/** How long messages between servers take. */
+/** The latency distribution for messages between servers. */
 export interface Latency {
-  /** Milliseconds. */
+  /** The mean latency in ms. */
   readonly mean: number;
   readonly distribution: 'constant' | 'uniform' | 'exponential';
 }
@@ -24,38 +24,38 @@ export interface NetworkOptions {
   readonly seed: string;
   readonly latency: Latency;
   readonly journal: Journal;
-  /** Microseconds since the test began. */
+  /** Returns the time in µs since the test began. */
   readonly nowUs: () => number;
-  /** Told of each message as it leaves and as it arrives. */
+  /** Callbacks for each message as it is sent and received. */
   readonly watch?: {
     readonly send?: (m: Delivered) => void;
     readonly recv?: (m: Delivered) => void;
   };
 }
 
-/** Where messages are handed in, and from where they come. */
+/** A message transport with named endpoints. */
 export interface Post {
   has(name: string): boolean;
   join(name: string, take: (message: Delivered) => void): void;
   leave(name: string): void;
-  /** `dest` must be known. */
+  /** Sends a message. Its `dest` must be a known endpoint. */
   send(message: Message): void;
-  /** From now on servers do not reach this node: it does not know its name before it says something. */
+  /** Queues server messages for a node, which does not know its own name until it has been initialized. */
   hold(name: string): void;
-  /** What was held back arrives. */
+  /** Delivers the queued messages. */
   release(name: string): void;
 }
 
 export class Network implements Post {
   readonly #o: NetworkOptions;
   readonly #ends = new Map<string, (message: Delivered) => void>();
-  /** A generator for each link: the k-th message on it takes as long in every run of the seed. */
+  /** One PRNG per link, so that the k-th message on a link has the same latency in every run with this seed. */
   readonly #chance = new Map<string, Random>();
   #cut: ReadonlyMap<string, readonly string[]> = new Map();
   readonly #held = new Map<string, Delivered[]>();
   #next = 0;
   #open = true;
-  /** How late messages were delivered because this process was busy, ms. */
+  /** The longest delivery delay caused by this process being busy, in ms. */
   worstDelayMs = 0;
 
   constructor(options: NetworkOptions) {
@@ -108,7 +108,7 @@ export class Network implements Post {
     this.#cut = new Map();
   }
 
-  /** From now on nothing arrives any more. */
+  /** Stops all further deliveries. */
   close(): void {
     this.#open = false;
   }
@@ -121,7 +121,7 @@ export class Network implements Post {
     const { journal, nowUs, watch } = this.#o;
     const lost = this.#cut.get(dest)?.includes(src) === true;
     const take = this.#ends.get(dest);
-    // A client that has gone takes no more answers.
+    // Responses to a closed client are discarded.
     if (take === undefined) return;
     journal.add(nowUs(), lost ? 'lost' : 'recv', message.id, message);
     if (lost) return;
@@ -135,7 +135,7 @@ export class Network implements Post {
   }
 }
 
-/** Milliseconds for one message. */
+/** Draws the latency of one message, in ms. */
 function drawLatency(chance: Random, { mean, distribution }: Latency): number {
   if (mean === 0 || distribution === 'constant') return mean;
   if (distribution === 'uniform') return chance.below(2 * mean + 1);

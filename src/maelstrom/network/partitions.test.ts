@@ -6,13 +6,13 @@ import { drawCuts } from './partitions.ts';
 const names = (n: number): string[] => Array.from({ length: n }, (_, i) => `n${i}`);
 const pace = { intervalS: 1, limitS: 30 };
 
-test('equal seeds cut the same links at the same times, others do not', () => {
+test('draws the same partitions for equal seeds and different ones otherwise', () => {
   const cuts = (seed: string): unknown => drawCuts(random(seed), names(5), pace);
   expect(cuts('a')).toEqual(cuts('a'));
   expect(cuts('a')).not.toEqual(cuts('b'));
 });
 
-test('every partition cuts something and leaves a majority together, the ring for each node its own', () => {
+test('every partition cuts a link and keeps a majority connected; in a ring each node sees a different majority', () => {
   fc.assert(
     fc.property(fc.nat(), fc.integer({ min: 2, max: 9 }), (seed, n) => {
       const nodes = names(n);

@@ -1,14 +1,14 @@
-/** Which links a partition cuts, and when. Pure: the same seed cuts the same links at the same times. */
+/** Draws the partitions of a test. The same seed cuts the same links at the same times. */
 import type { Random } from '../../base/random.ts';
 
 export const PARTITIONS = ['one', 'minority-third', 'majority', 'majorities-ring'] as const;
 export type PartitionKind = (typeof PARTITIONS)[number];
 
-/** By the node that hears nothing: from whom. */
+/** Maps each node to the nodes whose messages it drops, like a Jepsen grudge. */
 export type Grudge = Readonly<Record<string, readonly string[]>>;
 
 export interface Cut {
-  /** Milliseconds since the first request. */
+  /** The start time, in ms since the first request. */
   readonly at: number;
   readonly until: number;
   readonly kind: PartitionKind;
@@ -20,7 +20,7 @@ interface Pace {
   readonly limitS: number;
 }
 
-/** Steps follow each other at random distances of 0 to twice the interval: a fault, its end, a fault … */
+/** Draws alternating fault and recovery periods, each uniformly between 0 and twice the interval. */
 export function drawSteps(
   random: Random,
   { intervalS, limitS }: Pace,
@@ -37,7 +37,7 @@ export function drawSteps(
 }
 
 export function drawCuts(random: Random, nodes: readonly string[], pace: Pace): Cut[] {
-  // With few nodes some kinds would cut nothing.
+  // Some kinds would cut nothing in a small cluster.
   const kinds = PARTITIONS.filter((kind) => smaller(kind, nodes.length) > 0);
   if (kinds.length === 0) return [];
   return drawSteps(random, pace).map((times, i) => {
@@ -54,14 +54,14 @@ function grudge(random: Random, kind: PartitionKind, nodes: readonly string[]): 
   return apart(order.slice(0, size), order.slice(size));
 }
 
-/** How many nodes are on the smaller side; 0: the kind does not exist with so few. */
+/** Returns the size of the smaller side, or 0 if the cluster is too small for this kind. */
 function smaller(kind: PartitionKind, n: number): number {
   if (kind === 'one') return n > 1 ? 1 : 0;
   if (kind === 'minority-third') return Math.floor((n - 1) / 3);
   return Math.floor((n - 1) / 2);
 }
 
-/** Two groups that do not hear each other. */
+/** Returns a grudge that separates two groups. */
 function apart(some: readonly string[], others: readonly string[]): Grudge {
   if (some.length === 0 || others.length === 0) return {};
   return Object.fromEntries([
@@ -70,7 +70,7 @@ function apart(some: readonly string[], others: readonly string[]): Grudge {
   ]);
 }
 
-/** Every node hears from a majority, itself counted, and no two from the same one. */
+/** Returns a grudge in which every node sees a different majority, including itself. */
 function ring(order: readonly string[]): Grudge {
   const n = order.length;
   const heard = Math.floor(n / 2) + 1;

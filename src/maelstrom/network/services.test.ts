@@ -8,7 +8,7 @@ const named = (name: string, seed = 1): Service => services(random(seed)).get(na
 const read = (key: unknown): Body => ({ type: 'read', key });
 const write = (key: unknown, value: unknown): Body => ({ type: 'write', key, value });
 
-test('lin-kv compares keys and values deeply, and names what is missing', () => {
+test('lin-kv compares keys and values deeply and reports missing keys', () => {
   const kv = named('lin-kv');
   expect(kv.handle('a', read('x'))).toMatchObject({ type: 'error', code: 20 });
   const cas = { type: 'cas', key: { a: 1, b: 2 }, from: 0, to: [1] };
@@ -19,12 +19,12 @@ test('lin-kv compares keys and values deeply, and names what is missing', () => 
   expect(kv.handle('a', { type: 'ts' })).toMatchObject({ type: 'error', code: 10 });
 });
 
-test('lin-tso counts', () => {
+test('lin-tso returns increasing timestamps', () => {
   const tso = named('lin-tso');
   expect([1, 2, 3].map(() => tso.handle('a', { type: 'ts' })['ts'])).toEqual([0, 1, 2]);
 });
 
-test('seq-kv: nobody goes back, old states can be seen, and who writes sees the newest', () => {
+test('seq-kv allows stale reads, but reads are monotonic and a writer sees the latest state', () => {
   fc.assert(
     fc.property(fc.nat(), fc.array(fc.nat(3), { minLength: 40, maxLength: 120 }), (seed, turns) => {
       const kv = named('seq-kv', seed);
@@ -49,7 +49,7 @@ test('seq-kv: nobody goes back, old states can be seen, and who writes sees the 
   expect(new Set(stale)).toEqual(new Set([undefined, 1, 2]));
 });
 
-test('lww-kv: copies meet, the later write wins, and until then a read may miss it', () => {
+test('lww-kv converges on the later write, which reads may miss until then', () => {
   const first = Array.from({ length: 30 }, (_, seed) => {
     const kv = named('lww-kv', seed);
     const reads = (): unknown[] =>

@@ -1,6 +1,6 @@
 /**
- * What Maelstrom keeps beside the nodes for them to build on: `lin-kv`, `seq-kv`, `lww-kv`, `lin-tso`. Pure:
- * chance is handed in. Keys and values are any JSON, compared deeply.
+ * Maelstrom's built-in services for nodes: `lin-kv`, `seq-kv`, `lww-kv` and `lin-tso`. They are deterministic for a
+ * given PRNG. Keys and values can be any JSON and are compared deeply.
  */
 import { type Random, random } from '../../base/random.ts';
 import {
@@ -11,11 +11,11 @@ import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
 import { type Body, type Message, shown } from '../../harness/wire/node-protocol/message.ts';
 
 export interface Service {
-  /** The answer, without `in_reply_to`. */
+  /** Returns the response body, without `in_reply_to`. */
   handle(client: string, request: Body): Body;
 }
 
-/** By their names. */
+/** Creates the services, keyed by name. */
 export function services(chance: Random): ReadonlyMap<string, Service> {
   return new Map<string, Service>([
     ['lin-kv', new Linearizable()],
@@ -25,7 +25,7 @@ export function services(chance: Random): ReadonlyMap<string, Service> {
   ]);
 }
 
-/** Those of a test, as ends of its network: each turns a message into its answer. */
+/** Creates a test's services as functions from a request message to its response. */
 export function seededServices(seed: string): Map<string, (message: Message) => Message> {
   return new Map(
     [...services(random(`${seed}/services`))].map(([name, service]) => [
@@ -41,15 +41,15 @@ export function seededServices(seed: string): Map<string, (message: Message) => 
 
 interface Entry {
   readonly value: unknown;
-  /** Lamport time of the write. */
+  /** The Lamport timestamp of the write. */
   readonly at: number;
 }
-/** Keys by their text. States are never changed, so that old ones can be kept. */
+/** The entries by serialized key. States are immutable so that old ones can be retained. */
 type State = ReadonlyMap<string, Entry>;
 
 const NO_KEY: Body = { type: 'error', code: KEY_DOES_NOT_EXIST, text: 'key does not exist' };
 
-/** One request on one state: the answer, and what is written, if anything is. */
+/** Evaluates a request against a state and returns the response and the value to write, if any. */
 function answer(
   state: State,
   { type, key, value, from, to, create_if_not_exists: create }: Body,
@@ -77,10 +77,10 @@ function answer(
 }
 
 function notSupported(type: unknown): Body {
-  return { type: 'error', code: 10, text: `no service answers ${shown(type)} here` };
+  return { type: 'error', code: 10, text: `unsupported request type ${shown(type)}` };
 }
 
-/** One copy, one request after the other. */
+/** A single copy that applies requests in order. */
 class Linearizable implements Service {
   readonly #state = new Map<string, Entry>();
 
@@ -92,18 +92,18 @@ class Linearizable implements Service {
   }
 }
 
-/** States that a reader may still see. */
+/** The number of past states that a reader may still observe. */
 const KEPT = 32;
 
 /**
- * Each client sees states in their order, but perhaps old ones: a request is tried on a random state since the
- * one that the client saw last. If it would change something it is carried out on the newest.
+ * A sequentially consistent store. Each request is evaluated against a random state no older than the last one that its
+ * client saw. If it would change that state, it is applied to the newest state instead.
  */
 class Sequential implements Service {
   readonly #random: Random;
   readonly #seen = new Map<string, number>();
   #states: State[] = [new Map()];
-  /** Number of the first state that is kept. */
+  /** The index of the oldest retained state. */
   #first = 0;
 
   constructor(random: Random) {
@@ -135,7 +135,7 @@ class Sequential implements Service {
     return answer(this.#states[at - this.#first] as State, request);
   }
 
-  /** A write of the value that is there changes nothing. */
+  /** Returns whether the request changes the state. Writing the current value does not. */
   #changes(at: number, { key }: Body, tried: ReturnType<typeof answer>): boolean {
     if (!('write' in tried)) return false;
     const entry = (this.#states[at - this.#first] as State).get(jsonKey(key));
@@ -143,7 +143,7 @@ class Sequential implements Service {
   }
 }
 
-/** Two copies that learn from each other now and then; the later write wins. */
+/** Two replicas that occasionally merge, with the later write winning. */
 class LastWriteWins implements Service {
   readonly #random: Random;
   readonly #copies = [0, 1].map(() => ({ clock: 0, state: new Map<string, Entry>() }));
@@ -166,7 +166,7 @@ class LastWriteWins implements Service {
   }
 }
 
-/** 0, 1, 2, … */
+/** A timestamp oracle that counts up from 0. */
 class Timestamps implements Service {
   #next = 0;
 

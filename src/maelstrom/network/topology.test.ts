@@ -3,7 +3,7 @@ import { topology } from './topology.ts';
 
 const nodes = ['n0', 'n1', 'n2', 'n3', 'n4'];
 
-test('a grid, a line, a tree and everybody with everybody', () => {
+test('builds grid, line, tree and total topologies', () => {
   expect(topology('grid', nodes)).toEqual({
     n0: ['n3', 'n1'],
     n1: ['n4', 'n2', 'n0'],
@@ -16,14 +16,11 @@ test('a grid, a line, a tree and everybody with everybody', () => {
   expect(topology('total', nodes)['n2']).toEqual(['n0', 'n1', 'n3', 'n4']);
 });
 
-test.each(['grid', 'line', 'tree', 'tree4', 'total'])(
-  '%s: whoever is a neighbour has one',
-  (name) => {
-    const all = topology(
-      name,
-      Array.from({ length: 25 }, (_, i) => `n${i}`),
-    );
-    for (const [node, near] of Object.entries(all))
-      for (const other of near) expect(all[other]).toContain(node);
-  },
-);
+test.each(['grid', 'line', 'tree', 'tree4', 'total'])('%s is symmetric', (name) => {
+  const all = topology(
+    name,
+    Array.from({ length: 25 }, (_, i) => `n${i}`),
+  );
+  for (const [node, near] of Object.entries(all))
+    for (const other of near) expect(all[other]).toContain(node);
+});

@@ -1,4 +1,4 @@
-/** Whom each node is told to talk to, for broadcast. A suggestion: nodes may send to anybody. */
+/** The neighbours suggested to each broadcast node. Nodes may still send to any other node. */
 
 export type Topology = Readonly<Record<string, readonly string[]>>;
 
@@ -21,7 +21,7 @@ function neighbours(nodes: readonly string[], of: (i: number) => readonly number
   return Object.fromEntries(nodes.map((node, i) => [node, named(i)]));
 }
 
-/** As square as it can be: at most four neighbours each. */
+/** Arranges the nodes in a near-square grid with at most four neighbours each. */
 function grid(nodes: readonly string[]): Topology {
   const side = Math.ceil(Math.sqrt(nodes.length));
   return neighbours(nodes, (i) => [
@@ -32,7 +32,7 @@ function grid(nodes: readonly string[]): Topology {
   ]);
 }
 
-/** The first node is the root; the children of each follow in the order of the list. */
+/** Arranges the nodes in a tree in breadth-first order, with the first node as the root. */
 function tree(nodes: readonly string[], width: number): Topology {
   return neighbours(nodes, (i) => [
     ...(i === 0 ? [] : [Math.floor((i - 1) / width)]),
