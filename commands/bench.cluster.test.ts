@@ -29,7 +29,7 @@ test('a short benchmark reports metrics, writes a page with charts and leaves no
   const { child, ended } = bench(...SMALL, ...short, '--json', '--page', page);
   const { code, stdout, stderr } = await ended;
   expect(code, stderr).toBe(0);
-  expect(stderr).toContain('this takes about');
+  expect(stderr).toContain('estimated duration');
   const document = JSON.parse(stdout) as BenchDocument;
   expect(document.rows.map(({ store, mix }) => [store, mix.writes])).toEqual([
     ['hermes', 5],

@@ -5,7 +5,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { type Plugin, type Rolldown, build } from 'vite';
 import { PAGE_SCRIPT } from '../src/report/html/page-script.ts';
-import { policyOf } from '../src/report/html/policy.ts';
+import { buildPolicy } from '../src/report/html/policy.ts';
 import { STYLE } from '../src/web/playground/style.ts';
 import { formatLicenses } from './licenses.ts';
 
@@ -25,7 +25,7 @@ const INSTEAD: Readonly<Record<string, string>> = {
 };
 
 /** Reports contain only one script, so their content security policy can be computed at build time. */
-const POLICY = `export const policyOf = () => ${JSON.stringify(policyOf(PAGE_SCRIPT))};`;
+const POLICY = `export const buildPolicy = () => ${JSON.stringify(buildPolicy(PAGE_SCRIPT))};`;
 
 /** Modules that are evaluated at build time, so that the page includes their values but not their dependencies. */
 const FINISHED: Readonly<Record<string, () => Promise<string>>> = {

@@ -44,14 +44,14 @@ async function threeReplicas(
   const ports = await freePorts(6);
   const at = (i: number): string => `127.0.0.1:${ports[i]}`;
   const replicas = { 1: at(0), 2: at(1), 3: at(2) };
-  const dir = mkdtempSync(join(dir, protocol));
+  const dataDir = mkdtempSync(join(dir, protocol));
   return {
     async start(id, begin = false) {
       const storage = logs?.(id);
-      const data = join(dir, String(id));
-      const own = { id, listen: at(2 + id), data, ...(storage !== undefined && { storage }) };
+      const data = join(dataDir, String(id));
+      const options = { id, listen: at(2 + id), data, ...(storage !== undefined && { storage }) };
       const machine = new ChatRoom();
-      running.set(id, await serve({ ...own, replicas, machine, begin, protocol }));
+      running.set(id, await serve({ ...options, replicas, machine, begin, protocol }));
     },
     async stop(id) {
       await running.get(id)?.stop();

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { type Ended, hermes, examplePath } from '../hermes.case.ts';
+import { type CommandResult, hermes, examplePath } from '../hermes.case.ts';
 
 const ON_COUNTER = ['fuzz', '--system', examplePath('target.ts', import.meta.url)];
 
-const fuzz = (env: Readonly<Record<string, string>>): Promise<Ended> =>
+const fuzz = (env: Readonly<Record<string, string>>): Promise<CommandResult> =>
   hermes([...ON_COUNTER, ...'--nemesis none --nodes 3 --ops 600 --seed 1'.split(' ')], env);
 
 test('hermes fuzz detects the race, in which two increments return the same value', async () => {

@@ -20,7 +20,7 @@ async function runClients(notes: Notes): Promise<History> {
       const key = rng.below(3);
       const seen = await run(me, { f: 'read', key, value: null }, () => notes.read(key));
       const next = ++version; // Unique values let each read identify the write that it observed.
-      if (seen === null || rng.rng(1, 2))
+      if (seen === null || rng.chance(1, 2))
         await run(me, { f: 'write', key, value: next }, () => notes.write(key, next));
       else
         await run(me, { f: 'cas', key, value: [seen, next] }, async () => {

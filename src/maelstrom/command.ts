@@ -77,5 +77,5 @@ export function liveLine(out: NodeJS.WriteStream): LiveLine {
 function progressText({ phase, seconds, of, ok, fail, info }: Progress): string {
   const time = of > 0 ? `${Math.min(of, Math.floor(seconds))} of ${of} s` : '';
   const counts = ok + fail + info === 0 ? '' : `ok ${ok}  fail ${fail}  unknown ${info}`;
-  return [phase.padEnd(10), time.padEnd(12), counts].join(' ').trimEnd();
+  return [phase.padEnd(11), time.padEnd(12), counts].join(' ').trimEnd();
 }

@@ -1,11 +1,11 @@
-/** What a test does to the nodes, as data: it can be repeated, and made smaller. */
+/** The requests and faults of a test as data, so that the test can be repeated and shrunk. */
 import type { Invocation, TestEvent } from './history.ts';
 import type { PlannedFault } from './nemesis.ts';
 
 export interface PlannedRequest extends Invocation {
-  /** Which of the clients, from 0. */
+  /** The client's zero-based index. */
   readonly client: number;
-  /** Milliseconds since the first request could be made. */
+  /** The scheduled time, in ms since the workload began. */
   readonly at: number;
 }
 
@@ -14,7 +14,7 @@ export interface TestPlan {
   readonly faults: readonly PlannedFault[];
 }
 
-/** The requests of a history without those at the end, which every test makes by itself. */
+/** Extracts the requests from a history, except the final reads, which every test adds itself. */
 export function requestsOf(
   history: readonly TestEvent[],
   clients: number,

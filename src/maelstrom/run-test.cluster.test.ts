@@ -1,4 +1,4 @@
-/** Real nodes, right ones and wrong ones, under every workload. */
+/** Runs correct and buggy node programs under every workload. */
 import { mkdtempSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -28,7 +28,7 @@ const DEFAULTS: Omit<TestFlags, 'workload' | 'bin'> = {
 };
 const hooks = { signal: new AbortController().signal, note: () => {} };
 
-/** A program of the examples. The shell that starts it knows nothing of the Node of these tests. */
+/** Wraps an example node in a script that uses this test's Node, which the shell might not find. */
 function program(name: string): string {
   const path = join(place, name);
   const source = fileURLToPath(new URL(`../../examples/maelstrom/${name}.ts`, import.meta.url));
@@ -59,7 +59,7 @@ test.concurrent.each<[workload: string, program: string, more?: Partial<TestFlag
   ['txn-list-append', 'transactions'],
   ['txn-rw-register', 'transactions'],
   ['kafka', 'log', { rate: '20' }],
-])('%s: a right node passes', async (workload, name, more) => {
+])('%s: passes a correct node', async (workload, name, more) => {
   const { valid, problems, document } = await run(workload, name, more);
   expect(problems).toEqual([]);
   expect(valid).toBe(true);
@@ -100,7 +100,7 @@ test.concurrent.each<[string, string, string, string, Partial<TestFlags>?]>([
     'inconsistent-offsets',
     { rate: '200', latency: 5, 'key-count': 1 },
   ],
-])('%s: the mistake of %s %s is found', async (workload, name, mistake, kind, more) => {
+])('%s: detects the bug %s %s', async (workload, name, mistake, kind, more) => {
   const { valid, problems } = await run(workload, name, more, mistake);
   expect(valid).toBe(false);
   expect(problems.map((problem) => problem.kind)).toContain(kind);
@@ -112,7 +112,7 @@ beforeAll(async () => {
   lossy = await run('broadcast', 'broadcast', more, 'no-retry');
 });
 
-test('the folder has the files of Maelstrom, and the test is judged again from them', async () => {
+test("writes Maelstrom's files and can check the test again from them", async () => {
   const files = ['history.edn', 'history.txt', 'jepsen.log', 'node-logs', 'results.edn'];
   expect(readdirSync(lossy.folder)).toEqual(expect.arrayContaining(files));
   const latest = join(lossy.folder, '..', '..', 'latest', 'results.edn');
@@ -121,7 +121,7 @@ test('the folder has the files of Maelstrom, and the test is judged again from t
   expect(again.document).toEqual(lossy.document);
 });
 
-test('the recorded messages in their order give the recorded answers; another program is told apart', async () => {
+test('replay reproduces the recorded responses and detects a different program', async () => {
   const stored = readTest(lossy.folder);
   const same = await replayTest(stored, undefined, hooks);
   expect(same).toMatchObject({ different: 0, first: undefined, missing: 0, valid: false });
@@ -136,7 +136,7 @@ test('the recorded messages in their order give the recorded answers; another pr
   expect(mended.first).toMatchObject({ recorded: { echo: 'what?' } });
 });
 
-test('what is lost in a partition needs one request and one fault', async () => {
+test('shrinks a message lost in a partition to one request and one fault', async () => {
   const stored = readTest(lossy.folder);
   const options = { bin: undefined, tries: 1, timeLimitS: 60, problems: lossy.problems };
   const shrunk = await shrinkTest(stored, options, hooks);
@@ -145,7 +145,7 @@ test('what is lost in a partition needs one request and one fault', async () => 
   expect(shrunk?.smallest.problems[0]?.kind).toBe('lost');
 });
 
-/** A node by hand: `answer` is told of each message. */
+/** Returns the source of a minimal node that runs the given code for each message. */
 const byHand = (answer: string): string => `#!${process.execPath}
 const lines = require('node:readline').createInterface({ input: process.stdin });
 const say = (src, dest, body) => console.log(JSON.stringify({ src, dest, body }));
@@ -155,7 +155,7 @@ lines.on('line', (line) => {
   ${answer}
 });`;
 
-/** Answers `init` once a service has answered it. */
+/** A node that responds to `init` only after a service has responded to it. */
 const ASKS_FIRST = byHand(`
   if (body.type === 'init') {
     init = { src, id: body.msg_id };
@@ -163,20 +163,20 @@ const ASKS_FIRST = byHand(`
   } else if (body.type === 'write_ok') say(dest, init.src, { type: 'init_ok', in_reply_to: init.id });
   else say(dest, src, { type: 'echo_ok', echo: body.echo, in_reply_to: body.msg_id });`);
 
-/** Ends when it is asked something. */
+/** A node that exits on its first request. */
 const SHORT = byHand(`
   if (body.type === 'init') return say(dest, src, { type: 'init_ok', in_reply_to: body.msg_id });
   console.error('done');
   process.exit(7);`);
 
-test('a node may ask others before it answers init', async () => {
+test('lets a node send requests before it responds to init', async () => {
   const path = join(place, 'asks-first');
   writeFileSync(path, ASKS_FIRST, { mode: 0o755 });
   const { valid } = await run('echo', 'echo', { bin: path });
   expect(valid).toBe(true);
 });
 
-test('a node that says nothing, garbage, or ends is named with its last lines', async () => {
+test('reports a node that is silent, writes garbage or exits, with its last output', async () => {
   const bad = (script: string): string => {
     const path = join(mkdtempSync(join(place, 'bad-')), 'node');
     writeFileSync(path, `#!/bin/sh\n${script}\n`, { mode: 0o755 });

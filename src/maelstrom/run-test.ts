@@ -1,4 +1,4 @@
-/** A whole test, from the start of the nodes to the verdict. */
+/** Runs a test from node start-up to the verdict. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { aborted } from '../base/aborted.ts';
@@ -17,23 +17,23 @@ import type { TestOptions } from './test-options.ts';
 import type { FinalRequests, Requests } from './workloads/workload.ts';
 import { workloadNamed } from './workloads/workloads.ts';
 
-/** Nodes rest for so long before the last reads: their timers may have work left. */
+/** The recovery period before the final reads, in which nodes can finish timer-driven work. */
 const RECOVERY_MS = 10_000;
-/** Whoever is in a hurry waits until servers have been silent for so long. */
+/** With quick recovery, the final reads start once the servers have been silent for this long. */
 export const QUIET_MS = 1_000;
 
 export interface TestHooks {
-  /** Ends the load early; what was recorded is judged. */
+  /** Stops the workload early. The history so far is still checked. */
   readonly signal: AbortSignal;
-  /** Ends everything at once; `runTest` throws its reason. */
+  /** Aborts the test immediately, and `runTest` throws the signal's reason. */
   readonly abort?: AbortSignal;
-  /** What a person should hear at once. */
+  /** Shows a message to the user immediately. */
   readonly note: (line: string) => void;
   readonly progress?: (at: Progress) => void;
 }
 
 export interface Progress {
-  readonly phase: 'start' | 'requests' | 'recovery' | 'last reads' | 'judging';
+  readonly phase: 'start' | 'requests' | 'recovery' | 'final reads' | 'checking';
   readonly seconds: number;
   readonly of: number;
   readonly ok: number;
@@ -44,25 +44,27 @@ export interface Progress {
 export interface RunOptions {
   readonly test: TestOptions;
   readonly log?: LogOptions;
-  /** For all files of the test; undefined: a new one in `store`, with the links to the latest. */
+  /**
+   * The directory for the test's files. By default a new one is created in `store`, and the `latest` links are updated.
+   */
   readonly folder?: string;
   readonly store?: string;
-  /** The pause before the last reads ends once servers have been silent for so long. */
+  /** Ends the recovery period once the servers have been silent for this long. */
   readonly quietMs?: number | undefined;
-  /** These requests and faults, instead of drawing them. */
+  /** The requests and faults to use instead of random ones. */
   readonly plan?: TestPlan | undefined;
 }
 
 export interface TestResult extends Judged {
   readonly folder: string;
-  /** A node ended by itself: the test ends with the code of a crash, whatever the verdict. */
+  /** The nodes that exited unexpectedly. Any crash sets the exit code, regardless of the verdict. */
   readonly crashed: readonly NodeExit[];
-  /** What was done to the nodes. */
+  /** The requests that were sent and the faults that were injected. */
   readonly plan: TestPlan;
   readonly load: Load;
-  /** Messages that partitions swallowed. */
+  /** The number of messages dropped by partitions. */
   readonly lost: number;
-  /** How late this process delivered messages at worst, ms. */
+  /** The longest delivery delay caused by this process being busy, in ms. */
   readonly lateMs: number;
 }
 
@@ -83,7 +85,7 @@ class Test {
   readonly #o: Placed;
   readonly #hooks: TestHooks;
   readonly #bed: TestBed;
-  /** Aborted: a node ended by itself. */
+  /** Aborted when a node exits unexpectedly. */
   readonly #lost = new AbortController();
   #phase: Progress['phase'] = 'start';
   #phaseBegan = performance.now();
@@ -106,7 +108,7 @@ class Test {
     const timer = setInterval(() => this.#tell(), 1000);
     try {
       this.#bed.log(`Running test: ${JSON.stringify(this.#o.test)}`);
-      // What is still under way is left to itself.
+      // An abort does not wait for the requests in flight.
       return await Promise.race([this.#whole(), ...(abort ? [aborted(abort)] : [])]);
     } finally {
       clearInterval(timer);
@@ -117,7 +119,7 @@ class Test {
   async #whole(): Promise<TestResult> {
     await this.#bed.nodes.start(this.#o.test.nodes);
     const { load, plan } = await this.#load();
-    this.#enter('judging');
+    this.#enter('checking');
     const { history, broken, crashed, journal, network } = this.#bed;
     const judged = judgeTest({ test: this.#o.test, history, broken, traffic: journal.traffic });
     writeTest(this.#o.folder, { test: this.#o.test, plan, judged, broken });
@@ -177,7 +179,7 @@ class Test {
     return { load, plan: done };
   }
 
-  /** When the network is whole again and had time to recover, every client asks for the last time. */
+  /** Waits for recovery after the network has healed, then runs every client's final requests. */
   async #lastRequests(
     last: FinalRequests,
     requests: Requests,
@@ -193,7 +195,7 @@ class Test {
       if (bed.silentFor(quietMs)) break;
       await pause(Math.min(100, until - performance.now()), signal);
     }
-    this.#enter('last reads');
+    this.#enter('final reads');
     const over = performance.now() + (last.limitMs ?? Infinity);
     const began = performance.now();
     await Promise.all(

@@ -1,4 +1,4 @@
-/** What every test stands on: nodes on a network, the history, and the files in which all is written down. */
+/** The infrastructure of a test: the nodes, their network, the history and the log files. */
 import { join } from 'node:path';
 import type { TestEvent } from './history.ts';
 import { Journal } from './network/journal.ts';
@@ -11,9 +11,9 @@ import { TestLog } from './store/test-log.ts';
 import type { TestOptions } from './test-options.ts';
 
 export interface LogOptions {
-  /** True: `jepsen.log` in JSON lines. */
+  /** Whether to write `jepsen.log` as JSON Lines. */
   readonly json?: boolean;
-  /** Printed too: what nodes write to stderr, and messages as they leave and arrive. */
+  /** Whether to also print the nodes' stderr, the sent messages and the received messages. */
   readonly stderr?: boolean;
   readonly sends?: boolean;
   readonly receives?: boolean;
@@ -23,9 +23,9 @@ export interface TestBedOptions {
   readonly test: TestOptions;
   readonly log: LogOptions;
   readonly folder: string;
-  /** What a person should hear at once. */
+  /** Shows a message to the user immediately. */
   readonly note: (line: string) => void;
-  /** A node ended by itself. */
+  /** Called when a node exits unexpectedly. */
   readonly onLost: () => void;
 }
 
@@ -36,7 +36,7 @@ export class TestBed {
   readonly history: TestEvent[] = [];
   readonly counts = { ok: 0, fail: 0, info: 0, invoke: 0 };
   readonly crashed: NodeExit[] = [];
-  /** Nodes that wrote what is no message, in sentences. */
+  /** The protocol violations of nodes that wrote invalid messages. */
   readonly broken: string[] = [];
   readonly #o: TestBedOptions;
   readonly #log: TestLog;
@@ -87,17 +87,20 @@ export class TestBed {
     });
   }
 
-  /** Is there nothing more to come? Whoever speaks at intervals was silent for as long before. */
+  /**
+   * Returns whether the servers have been silent for `ms`, and for longer than any earlier gap, which allows for
+   * periodic gossip.
+   */
   silentFor(ms: number): boolean {
     return performance.now() - this.#lastMessage > Math.max(ms, 1.5 * this.#longestPause);
   }
 
-  /** A name for a client that nobody had before. */
+  /** Returns an unused client name. */
   nextName(): string {
     return `c${this.#clients++}`;
   }
 
-  /** Nanoseconds since the test began. */
+  /** Returns the time in ns since the test began. */
   nowNs(): number {
     return Number(process.hrtime.bigint() - this.#began);
   }
@@ -142,7 +145,7 @@ export class TestBed {
     this.#lastMessage = now;
   }
 
-  /** Into the log, and to the person who asked for it. */
+  /** Writes a line to the log and shows it to the user. */
   #say(thread: string, speaker: string, line: string): void {
     this.#log.add(thread, speaker, line);
     this.#o.note(`[${thread}] ${line}`);

@@ -1,4 +1,4 @@
-/** From the flags of `maelstrom test`, which are Maelstrom's own, to the options of a test. */
+/** Converts the flags of `maelstrom test`, which match Maelstrom's, into test options. */
 import { readFileSync } from 'node:fs';
 import { UserError } from '../base/user-error.ts';
 import { nearest } from '../base/nearest.ts';
@@ -31,11 +31,14 @@ export interface TestFlags {
 
 export interface ChosenTest {
   readonly options: TestOptions;
-  /** What was understood otherwise than it was typed. */
+  /** Notes about arguments that were adjusted or may have been mistyped. */
   readonly notes: readonly string[];
 }
 
-/** Throws a `UserError`. `args`: words that are no flags; the node gets them. */
+/**
+ * Builds the options. `args` are the non-flag arguments, which are passed to the node. Throws a `UserError` on an
+ * invalid flag.
+ */
 export function testOptions(flags: TestFlags, args: readonly string[]): ChosenTest {
   const nodes = nodesOf(flags);
   const { concurrency, notes } = concurrencyOf(flags, nodes.length);
@@ -61,14 +64,16 @@ export function testOptions(flags: TestFlags, args: readonly string[]): ChosenTe
   return { options, notes: [...notes, ...args.flatMap(oddDash)] };
 }
 
-/** Pages on the web turn two hyphens into a dash: then a flag is none. */
+/** Warns about a flag whose `--` was turned into a dash, as happens when it is copied from a web page. */
 function oddDash(word: string): string[] {
   const [, name] = /^[-–—−]*[–—−][-–—−]*(\w.*)/.exec(word) ?? [];
   if (name === undefined) return [];
-  return [`${word} goes to the node as an argument: it has a dash. The flag is --${name}.`];
+  return [
+    `${word} starts with a typographic dash, so it is passed to the node as an argument. Did you mean --${name}?`,
+  ];
 }
 
-/** Commas, blanks around them or not, and repeated flags. */
+/** Flattens repeated, comma-separated flag values. */
 function listOf(texts: readonly string[]): string[] {
   return texts.flatMap((text) => text.split(',')).flatMap((text) => text.trim() || []);
 }
@@ -83,13 +88,13 @@ function nodesOf(flags: TestFlags): string[] {
   const odd = named.find((name) => name.startsWith('c'));
   if (odd !== undefined)
     throw new UserError(
-      `A node cannot be named "${odd}".`,
-      'Names that begin with c are those of clients.',
+      `Invalid node name "${odd}".`,
+      'Names that begin with c are reserved for clients.',
     );
   return [...new Set(named)];
 }
 
-/** `4`, or `2n` for twice the number of nodes. */
+/** Parses a concurrency such as `4`, or `2n` for twice the number of nodes. */
 function concurrencyOf(
   { concurrency: text, workload }: TestFlags,
   nodes: number,
@@ -98,13 +103,13 @@ function concurrencyOf(
   const asked = Number(digits) * (each === 'n' ? nodes : 1);
   if (asked < 1)
     throw new UserError(
-      `--concurrency is ${text}.`,
-      'It is a number of clients, or 2n for two clients a node.',
+      `Invalid --concurrency "${text}".`,
+      'Expected a number of clients, or 2n for two clients per node.',
     );
   const group = 2 * nodes;
   if (workload !== 'lin-kv' || asked % group === 0) return { concurrency: asked, notes: [] };
   const concurrency = Math.ceil(asked / group) * group;
-  const why = `lin-kv works with groups of ${group} clients (2n): ${concurrency} take part instead of ${asked}.`;
+  const why = `lin-kv needs a multiple of ${group} clients (2n), so it uses ${concurrency} instead of ${asked}.`;
   return { concurrency, notes: [why] };
 }
 
@@ -112,7 +117,7 @@ function number(flag: string, text: string, least: number): number {
   const x = Number(text);
   if (text.trim() !== '' && x >= least && Number.isFinite(x)) return x;
   throw new UserError(
-    `${flag} is ${text}; it is a number${least === 0 ? ', 0 or more' : ' above 0'}.`,
+    `Invalid ${flag} "${text}": expected a ${least === 0 ? 'non-negative' : 'positive'} number.`,
   );
 }
 
@@ -120,13 +125,16 @@ function availabilityOf(text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   const share = text === 'total' ? 1 : Number(text);
   if (text !== '' && share >= 0 && share <= 1) return share;
-  throw new UserError(`--availability is ${text}.`, 'It is total, or a number from 0 to 1.');
+  throw new UserError(
+    `Invalid --availability "${text}".`,
+    'Expected total or a number from 0 to 1.',
+  );
 }
 
 function nemesisNamed(name: string): NemesisKind {
   const found = NEMESES.find((kind) => kind === name);
   if (found !== undefined) return found;
-  throw new UserError(`--nemesis does not know "${name}".`, `There are: ${NEMESES.join(', ')}.`);
+  throw new UserError(`Unknown --nemesis "${name}".`, `Expected one of: ${NEMESES.join(', ')}.`);
 }
 
 function modelNamed(name: string): string {

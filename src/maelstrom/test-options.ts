@@ -1,4 +1,6 @@
-/** What a test is made of, every default filled in. The same options and seed make the same requests and cuts. */
+/**
+ * The options of a test, with all defaults applied. The same options and seed produce the same requests and partitions.
+ */
 import type { Latency } from './network/network.ts';
 import type { WorkloadOptions } from './workloads/workload.ts';
 
@@ -7,16 +9,16 @@ export type NemesisKind = (typeof NEMESES)[number];
 
 export interface TestOptions extends Omit<WorkloadOptions, 'topology' | 'latencyMs'> {
   readonly workload: string;
-  /** The program that runs a node, and its arguments. */
+  /** The node program and its arguments. */
   readonly bin: string;
   readonly args: readonly string[];
   readonly timeLimitS: number;
-  /** Requests per second, all clients together. 0: only those at the end. */
+  /** The total requests per second. At 0, only the final reads are made. */
   readonly rate: number;
   readonly nemesis: readonly NemesisKind[];
   readonly nemesisIntervalS: number;
   readonly latency: Latency;
-  /** Least share of requests that must be ok; undefined: any. */
+  /** The minimum fraction of requests that must succeed, if there is one. */
   readonly availability: number | undefined;
   readonly topology: string;
   readonly seed: string;

@@ -1,4 +1,4 @@
-/** hermes in a browser: the page that the build makes of `src/web/playground`. */
+/** Reads the browser playground, which the build generates from `src/web/playground`. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
@@ -7,17 +7,20 @@ import { formatScene, type Scene } from './scene.ts';
 import { packageRoot } from '../../harness/runner/build-info.ts';
 import { packScene } from './scene-link.ts';
 
-/** The text of the HTML file, which holds all that it needs. Throws a `UserError` where it was not built. */
+/** Returns the self-contained HTML of the playground. Throws a `UserError` if it has not been built. */
 export async function pageText(): Promise<string> {
   const file = await pageFile();
   try {
     return await readFile(file, 'utf8');
   } catch {
-    throw new UserError(`the page is not built: there is no ${file}.`, 'Run npm run build.');
+    throw new UserError(
+      `The playground has not been built: ${file} is missing.`,
+      'Run npm run build.',
+    );
   }
 }
 
-/** An address that plays the scene, in the page as it lies on this machine. */
+/** Returns a `file:` URL that plays a scene in the local playground. */
 export async function pageLink(scene: Scene): Promise<string> {
   const { href } = pathToFileURL(await pageFile());
   return `${href}#${await packScene(formatScene(scene))}`;

@@ -1,8 +1,8 @@
-/** Scenes as the end of an address, long ones compressed. Works the same in Node and in a browser. */
+/** Encodes scenes as URL fragments, compressing long ones. It works in both Node and browsers. */
 const LONG = 300;
 const PACKED = 'z=';
 
-/** What stands behind the # of the page's address. */
+/** Encodes a scene's text as a URL fragment. */
 export async function packScene(text: string): Promise<string> {
   if (text.length <= LONG) return text;
   const bytes = await through(new Blob([text]), new CompressionStream('deflate-raw'));
@@ -10,7 +10,7 @@ export async function packScene(text: string): Promise<string> {
   return PACKED + base64.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
 }
 
-/** The text of the scene again. */
+/** Decodes a URL fragment into the scene's text. */
 export async function unpackScene(packed: string): Promise<string> {
   if (!packed.startsWith(PACKED)) return packed;
   const base64 = packed.slice(PACKED.length).replaceAll('-', '+').replaceAll('_', '/');

@@ -1,4 +1,4 @@
-/** All nodes of a test: their programs, started together, told their names, and stopped with all that they started. */
+/** Manages the node processes of a test: starts them, sends `init`, and stops them along with their child processes. */
 import { join } from 'node:path';
 import { cut } from '../../base/cut.ts';
 import type { Post } from '../network/network.ts';
@@ -7,7 +7,7 @@ import { Connection } from '../clients/connection.ts';
 import { NodeProcess } from '../../harness/wire/node-protocol/node-process.ts';
 
 const INIT_MS = 10_000;
-/** Letters of a node's line that are shown. */
+/** The maximum number of characters to show from a line of node output. */
 const LINE_MAX = 200;
 
 export interface NodesOptions {
@@ -17,11 +17,11 @@ export interface NodesOptions {
   readonly logFolder: string;
   readonly network: Post;
   readonly nextName: () => string;
-  /** A line of stderr. */
+  /** Called for each line that a node writes to stderr. */
   readonly onLog: (node: string, line: string) => void;
-  /** Why what a node wrote is no message, or goes to nobody. Told once for each node. */
+  /** Called at most once per node, with the reason, if it writes an invalid message or uses an unknown destination. */
   readonly onBroken: (why: string) => void;
-  /** A node ended by itself. */
+  /** Called when a node exits unexpectedly. */
   readonly onExit: (exit: NodeExit) => void;
 }
 
@@ -33,31 +33,31 @@ export interface NodeExit {
   readonly logged: readonly string[];
 }
 
-/** How a node ended, and what it said before. */
+/** Describes how a node exited, with its last lines of output. */
 export function lastWords({ node, how, logged, said }: NodeExit): string {
   const last = [...logged, ...said].slice(-8).map((line) => `\n  ${cut(line, LINE_MAX)}`);
-  return `Node ${node} ended ${how}.${last.length > 0 ? ` Its last lines:${last.join('')}` : ''}`;
+  return `Node ${node} exited ${how}.${last.length > 0 ? ` Its last output was:${last.join('')}` : ''}`;
 }
 
 export class Nodes {
   readonly #o: NodesOptions;
   readonly #processes = new Map<string, NodeProcess>();
-  /** Those that have answered `init`. */
+  /** The processes that have responded to `init`. */
   readonly #serving = new WeakSet<NodeProcess>();
-  /** Those that wrote what is no message. */
+  /** The nodes that have written an invalid message. */
   readonly #broken = new Set<string>();
 
   constructor(options: NodesOptions) {
     this.#o = options;
   }
 
-  /** All at once; resolves when every one has answered `init`. */
+  /** Starts the nodes concurrently and resolves when all have responded to `init`. */
   async start(names: readonly string[]): Promise<void> {
     this.spawn(names);
     await Promise.all(names.map((name) => this.#init(name)));
   }
 
-  /** Starts programs. `told`: somebody else sends them `init`. */
+  /** Spawns node processes. Set `externalInit` if the caller sends them `init`. */
   spawn(names: readonly string[], told = false): void {
     for (const name of names) {
       const process = this.#spawn(name);
@@ -94,7 +94,7 @@ export class Nodes {
       onLine: (line) => this.#take(name, line),
       onError: (line) => onLog(name, line),
       onExit: (how) => {
-        // Before that whoever waits for `init_ok` says so.
+        // An exit before `init_ok` is reported by the code that waits for it.
         if (this.#serving.has(process))
           onExit({ node: name, how, said: process.said, logged: process.logged });
         else process.how = how;
@@ -110,7 +110,7 @@ export class Nodes {
 
   #take(name: string, line: string): void {
     const message = readMessage(line);
-    // Whoever speaks knows his name. Some ask others before they answer `init`.
+    // A node that sends a message knows its name. Some contact other nodes before they respond to `init`.
     if (typeof message !== 'string' && message.src === name) this.#o.network.release(name);
     if (typeof message === 'string')
       this.#complain(name, `${name} printed ${cut(line, LINE_MAX)}: ${message}.`);
@@ -118,7 +118,7 @@ export class Nodes {
     else if (!isClient(message.dest))
       this.#complain(
         name,
-        `${name} wrote to ${JSON.stringify(message.dest)}, and there is nobody of that name.`,
+        `${name} sent a message to the unknown destination ${JSON.stringify(message.dest)}.`,
       );
   }
 
@@ -133,7 +133,7 @@ export class Nodes {
     const fields = { node_id: name, node_ids: names };
     const process = this.#process(name);
     const gone = process.ended.then(() => {
-      throw new Error(`it ended ${process.how}`);
+      throw new Error(`it exited ${process.how}`);
     });
     try {
       await Promise.race([
@@ -150,10 +150,10 @@ export class Nodes {
   }
 }
 
-/** A node did not answer `init` as it must. */
+/** The error thrown when a node does not respond correctly to `init`. */
 export class InitFailed extends Error {
   override name = 'InitFailed';
-  /** As Maelstrom ends then. */
+  /** Maelstrom uses the same exit code. */
   readonly exitCode = 255;
 
   constructor(node: string, why: string, { said, logged, unfinished }: NodeProcess) {
@@ -162,9 +162,9 @@ export class InitFailed extends Error {
       unfinished === ''
         ? []
         : [
-            `It wrote ${unfinished.length} characters without a line break: is one missing, or a flush?`,
+            `It wrote ${unfinished.length} characters without a newline. End each message with a newline and flush stdout.`,
           ];
-    const lines = last.length === 0 ? [] : ['Its last lines:', ...last];
+    const lines = last.length === 0 ? [] : ['Its last output was:', ...last];
     super(
       [`Expected node ${node} to respond to an init message: ${why}.`, ...hint, ...lines].join(
         '\n',

@@ -1,4 +1,4 @@
-/** What the reference says of requests and answers holds of the clients and services themselves. */
+/** Checks the documented requests and responses against the real clients and services. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -25,7 +25,7 @@ const OPTIONS: WorkloadOptions = {
 };
 
 test.each(WORKLOADS.map((workload) => [workload.name, workload] as const))(
-  '%s: clients ask just what is written, and take the answers',
+  '%s: clients send the documented requests and accept the documented responses',
   async (name, workload) => {
     const { exchanges } = WORKLOAD_REFERENCE[name] ?? { exchanges: [] };
     const asked = new Set<unknown>();
@@ -42,7 +42,7 @@ test.each(WORKLOADS.map((workload) => [workload.name, workload] as const))(
     for (let i = 0; i < 300; i++) {
       const asker = { client: i % 4, process: i % 4, atMs: i };
       const op = requests.next(random(`${name} ${i}`), asker);
-      // The answer is that to another transaction; a client that is thrown away throws.
+      // Errors are expected: the example response is for another transaction, and a crashed client throws.
       await client.invoke(op).catch(() => {});
     }
     expect(asked).toEqual(new Set(exchanges.map(({ request }) => request.type)));
@@ -51,8 +51,8 @@ test.each(WORKLOADS.map((workload) => [workload.name, workload] as const))(
 
 test.each(
   SERVICE_REFERENCE.flatMap(({ names, exchanges }) => names.map((n) => [n, exchanges] as const)),
-)('%s answers as it is written', (name, exchanges) => {
-  // Of copies that disagree chance picks one: some seed shows it.
+)('%s responds as documented', (name, exchanges) => {
+  // A random replica serves each request, so some seed gives the documented response.
   const answers = Array.from({ length: 50 }, (_, seed) => {
     const service = services(random(`${seed}`)).get(name);
     return exchanges.map(({ request }) => service?.handle('n1', request));
@@ -61,7 +61,7 @@ test.each(
 });
 
 const folder = testFolder();
-test('pages are written anew, and those of others are left alone', () => {
+test('overwrites its own pages but no other files', () => {
   expect(writePages(folder)).toHaveLength(2);
   writePages(folder);
   writeFileSync(join(folder, 'workloads.md'), '# Mine\n');

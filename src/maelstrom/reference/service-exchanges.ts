@@ -1,17 +1,17 @@
-/** What nodes can ask the services that stand beside them, one request after the other. */
+/** The reference for the built-in services, as a sequence of example exchanges. */
 import type { Body } from '../../harness/wire/node-protocol/message.ts';
 
-/** A request and its answer as a node reads and writes them: examples that tests hold against the product. */
+/** An example request and its response. Tests check the examples against the implementation. */
 export interface Exchange {
-  /** What the request is for, in a sentence. */
+  /** A sentence that describes the request. */
   readonly does: string;
   readonly request: Body;
   readonly answer: Body;
 }
 
 /**
- * `asked`: the type of the request, and its other fields as they are sent; `said`: those of the answer, whose type is the
- * request's with `_ok`.
+ * Builds an example. `requestText` is the request type followed by its fields as JSON. `responseText` holds the fields
+ * of the response, whose type is the request's with `_ok` appended.
  */
 export function exchange(does: string, asked: string, said = '{}'): Exchange {
   const [type = '', fields = '{}'] = asked.split(/ (.*)/);
@@ -23,7 +23,7 @@ export function exchange(does: string, asked: string, said = '{}'): Exchange {
   };
 }
 
-/** By the names to which nodes write. */
+/** The documentation of each service. */
 export const SERVICE_REFERENCE: readonly {
   readonly names: readonly string[];
   readonly about: string;
@@ -32,19 +32,23 @@ export const SERVICE_REFERENCE: readonly {
   {
     names: ['lin-kv', 'seq-kv', 'lww-kv'],
     about:
-      'Registers by key; keys and values are any JSON. lin-kv always shows the newest value. seq-kv may show an old one, though nobody an older one than before: whoever writes a new value sees the newest. lww-kv keeps copies, of which the later write wins, and may forget a write.',
+      'Key-value stores whose keys and values can be any JSON. lin-kv is linearizable. seq-kv is sequentially consistent: reads may be stale but never go backwards, and a client that writes a new value sees the latest state. lww-kv merges replicas by last write wins and may lose writes.',
     exchanges: [
-      exchange('Sets a value.', 'write {"key":"x","value":1}'),
+      exchange('Writes a value.', 'write {"key":"x","value":1}'),
       exchange(
-        'Sets a value if it is "from" now; error 22 if it is another one, 20 if there is none. With "create_if_not_exists": true it sets it then too (not in lww-kv).',
+        'Writes "to" if the current value equals "from". Returns error 22 if it differs and error 20 if the key does not exist. With "create_if_not_exists": true, a missing key is created instead (except in lww-kv).',
         'cas {"key":"x","from":1,"to":2}',
       ),
-      exchange('Asks for a value; error 20 if there is none.', 'read {"key":"x"}', '{"value":2}'),
+      exchange(
+        'Reads a value. Returns error 20 if the key does not exist.',
+        'read {"key":"x"}',
+        '{"value":2}',
+      ),
     ],
   },
   {
     names: ['lin-tso'],
-    about: 'A clock that counts: every answer is higher than all before.',
-    exchanges: [exchange('Asks for a timestamp.', 'ts', '{"ts":0}')],
+    about: 'A linearizable timestamp oracle: each timestamp is greater than all earlier ones.',
+    exchanges: [exchange('Requests a timestamp.', 'ts', '{"ts":0}')],
   },
 ];

@@ -1,4 +1,4 @@
-/** What clients ask in each workload, and what makes a test of it invalid. */
+/** The requests of a workload and the conditions that make its test invalid. */
 import { type Exchange, exchange } from './service-exchanges.ts';
 
 export interface WorkloadReference {
@@ -8,84 +8,83 @@ export interface WorkloadReference {
 
 const counter = (delta: number, bound: string): WorkloadReference => ({
   invalid:
-    'At the end, when the network was whole for a while, every node must give the sum of all additions. Reads before that may be old.',
+    'A final read, after the network has healed, does not equal the sum of all additions. Earlier reads may be stale.',
   exchanges: [
     exchange(`Adds to the counter. ${bound}`, `add {"delta":${delta}}`),
-    exchange('Asks for the sum.', 'read', '{"value":12}'),
+    exchange('Reads the counter.', 'read', '{"value":12}'),
   ],
 });
 
 const transactions = (asked: string, said: string): WorkloadReference => ({
-  invalid: 'Transactions that saw what --consistency-models forbid (default: strict-serializable).',
+  invalid:
+    'The history has an anomaly that --consistency-models forbids (default: strict-serializable).',
   exchanges: [
     exchange(
-      'Carries out all steps at once, in their order. A key that was never written reads as null.',
+      'Executes the operations atomically and in order. A key that was never written reads as null.',
       `txn {"txn":${asked}}`,
       `{"txn":${said}}`,
     ),
   ],
 });
 
-/** By the names of the workloads. */
+/** The documentation of each workload, by name. */
 export const WORKLOAD_REFERENCE: Readonly<Record<string, WorkloadReference>> = {
   broadcast: {
-    invalid:
-      'A message that was acknowledged, or shown once, and is missing from the last read at the end.',
+    invalid: 'A message that was acknowledged or read is missing from the last final read.',
     exchanges: [
       exchange(
-        'Once, before all others: who is whose neighbour. A node may use it or not.',
+        'Sent once, before any other request, to suggest the neighbours of each node. A node may ignore it.',
         'topology {"topology":{"n1":["n2"],"n2":["n1"]}}',
       ),
       exchange(
-        'A message that all nodes shall have. Each is sent once, to one node.',
+        'Broadcasts a message to all nodes. Each message is sent once, to one node.',
         'broadcast {"message":7}',
       ),
       exchange(
-        'Asks for all messages that the node has, in any order.',
+        'Reads all messages that the node has received, in any order.',
         'read',
         '{"messages":[3,7]}',
       ),
     ],
   },
   echo: {
-    invalid: 'An answer that is not what was sent, or none.',
+    invalid: 'A response is missing or differs from the request.',
     exchanges: [
       exchange(
-        'Wants the same back.',
+        'Requests the same value in return.',
         'echo {"echo":"Please echo 35"}',
         '{"echo":"Please echo 35"}',
       ),
     ],
   },
-  'g-counter': counter(3, 'Never less than 0.'),
+  'g-counter': counter(3, 'The delta is never negative.'),
   'g-set': {
-    invalid:
-      'An element that was acknowledged, or shown once, and is missing from the last read at the end.',
+    invalid: 'An element that was acknowledged or read is missing from the last final read.',
     exchanges: [
       exchange('Adds an element.', 'add {"element":7}'),
-      exchange('Asks for all elements, in any order.', 'read', '{"value":[3,7]}'),
+      exchange('Reads all elements, in any order.', 'read', '{"value":[3,7]}'),
     ],
   },
   kafka: {
     invalid:
-      'An acknowledged message that is never polled; two at one offset, or one at two; a client that jumps over messages or goes back. Offsets may have gaps, and a poll may show nothing.',
+      'An acknowledged message is never polled, two messages share an offset, one message has two offsets, or a client skips messages or reads them out of order. Offsets may have gaps, and a poll may be empty.',
     exchanges: [
       exchange(
-        'Puts a message at the end of a log. The answer says where.',
+        'Appends a message to a log and returns its offset.',
         'send {"key":"k1","msg":123}',
         '{"offset":1000}',
       ),
       exchange(
-        'Asks for messages from these offsets on, as many as the node likes, in order.',
+        'Reads any number of messages, in order, starting at the given offsets.',
         'poll {"offsets":{"k1":1000}}',
         '{"msgs":{"k1":[[1000,123],[1001,5]]}}',
       ),
       exchange(
-        'The client has dealt with everything up to these offsets.',
+        'Records that the client has processed all messages up to these offsets.',
         'commit_offsets {"offsets":{"k1":1001}}',
       ),
       exchange(
-        'Asks how far logs were committed. Those without a commit are left out.',
+        'Reads the committed offsets. Logs without a commit are omitted.',
         'list_committed_offsets {"keys":["k1","k2"]}',
         '{"offsets":{"k1":1001}}',
       ),
@@ -93,26 +92,30 @@ export const WORKLOAD_REFERENCE: Readonly<Record<string, WorkloadReference>> = {
   },
   'lin-kv': {
     invalid:
-      'Answers about one key that no order of all requests explains in which each took effect between its question and its answer.',
+      'The history of a key is not linearizable: no order in which each operation takes effect between its request and its response explains the results.',
     exchanges: [
-      exchange('Asks for a value; error 20 if there is none.', 'read {"key":0}', '{"value":4}'),
-      exchange('Sets a value.', 'write {"key":0,"value":4}'),
       exchange(
-        'Sets a value if it is "from" now; error 22 if it is another one, 20 if there is none.',
+        'Reads a value. Returns error 20 if the key does not exist.',
+        'read {"key":0}',
+        '{"value":4}',
+      ),
+      exchange('Writes a value.', 'write {"key":0,"value":4}'),
+      exchange(
+        'Writes "to" if the current value equals "from". Returns error 22 if it differs and error 20 if the key does not exist.',
         'cas {"key":0,"from":4,"to":1}',
       ),
     ],
   },
-  'pn-counter': counter(-2, 'May be less than 0.'),
+  'pn-counter': counter(-2, 'The delta may be negative.'),
   'txn-list-append': transactions(
     '[["r",1,null],["append",1,6]]',
     '[["r",1,[2,5]],["append",1,6]]',
   ),
   'txn-rw-register': transactions('[["r",1,null],["w",1,6]]', '[["r",1,3],["w",1,6]]'),
   'unique-ids': {
-    invalid: 'An id that was given twice.',
+    invalid: 'The same ID was returned twice.',
     exchanges: [
-      exchange('Wants an id of any form that nobody else ever gets.', 'generate', '{"id":"n1-17"}'),
+      exchange('Requests a globally unique ID of any type.', 'generate', '{"id":"n1-17"}'),
     ],
   },
 };

@@ -1,7 +1,7 @@
 /**
- * A network that repeats a recorded one: nodes run anew and say what they say, but each message arrives where it
- * stood in the record, after the same messages as then. What clients ask is taken from the record, services answer
- * by the seed. So a node that follows its messages alone does the same again.
+ * A network that replays a recorded delivery order. The nodes run again and produce their own messages, but each
+ * message is delivered at its recorded position. Client requests come from the recording, and services use the recorded
+ * seed. A node that depends only on its messages therefore behaves identically.
  */
 import { within } from '../../base/within.ts';
 import type { JournalEvent } from '../network/journal.ts';
@@ -9,37 +9,37 @@ import type { Delivered } from '../network/network.ts';
 import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
 import { type Body, type Message, isClient } from '../../harness/wire/node-protocol/message.ts';
 
-/** A recorded message and its counterpart; no `said`: none came. */
+/** A recorded message and the body sent in its place during the replay, if any. */
 export interface Pair {
   readonly id: number;
-  /** Microseconds since the recorded test began. */
+  /** The time in µs since the recorded test began. */
   readonly at: number;
   readonly recorded: Message;
   readonly said: Body | undefined;
 }
 
 export interface RecordedOrderOptions {
-  /** By name: turns a message into its answer. */
+  /** The services by name, each a function from a request to its response. */
   readonly services: ReadonlyMap<string, (message: Message) => Message>;
   readonly signal: AbortSignal;
   readonly progress?: (share: number) => void;
 }
 
-/** A message that takes another form this time may still be on its way in its old one, ms. */
+/** How long to wait for an exact match after a similar message has been sent, in ms. */
 const GRACE_MS = 30;
-/** How long a message is waited for: longer than it took then, within these bounds, ms. */
+/** The bounds on the timeout for a message, in ms. Within them, it is three times the recorded delay. */
 const PATIENCE_MS = [1000, 10_000] as const;
-/** Of messages that no longer come, so many are waited for in full. */
+/** The number of full timeouts per link and message type, after which missing messages are not awaited. */
 const WAITS = 3;
 
 export class RecordedOrder {
   readonly #o: RecordedOrderOptions;
   readonly #ends = new Map<string, (message: Delivered) => void>();
-  /** By sender: said, and not yet found in the record. */
+  /** The messages of each sender that have not yet been matched with the recording. */
   readonly #said = new Map<string, Message[]>();
   readonly #missed = new Map<string, number>();
   #wake: () => void = () => {};
-  /** Messages that did not come this time. */
+  /** The number of recorded messages that were not sent during the replay. */
   missing = 0;
 
   constructor(options: RecordedOrderOptions) {
@@ -58,7 +58,7 @@ export class RecordedOrder {
     this.#ends.delete(name);
   }
 
-  /** The record says when messages arrive. */
+  /** Does nothing, because the recording determines when messages arrive. */
   hold(): void {}
   release(): void {}
 
@@ -67,12 +67,12 @@ export class RecordedOrder {
     this.#wake();
   }
 
-  /** Messages that nobody sent in the record: they were not delivered. */
+  /** The number of messages that were withheld because they are not in the recording. */
   get surplus(): number {
     return [...this.#said.values()].reduce((sum, { length }) => sum + length, 0);
   }
 
-  /** Goes through the record; yields what clients were told, then and now. */
+  /** Replays the recording and yields each client response, as recorded and as replayed. */
   async *run(record: readonly JournalEvent[]): AsyncGenerator<Pair> {
     const sent = new Map<number, { message: Message; said: Body | undefined }>();
     let last = 0;
@@ -101,7 +101,7 @@ export class RecordedOrder {
     else this.send(service(message));
   }
 
-  /** What the sender says in the place of a recorded message. */
+  /** Waits for the message that the sender produces in place of a recorded one. */
   async #sayingOf(recorded: Message, tookMs: number): Promise<Body | undefined> {
     const kind = `${recorded.src} ${recorded.dest} ${String(recorded.body.type)}`;
     const missed = this.#missed.get(kind) ?? 0;
@@ -130,7 +130,7 @@ export class RecordedOrder {
     return (message as Message).body;
   }
 
-  /** The same message, or else the first of its kind to the same place. */
+  /** Finds an identical message, or else the first with the same type and destination. */
   #find({ src, dest, body }: Message): { at: number; exact: boolean } | undefined {
     const said = this.#said.get(src) ?? [];
     const toClient = isClient(dest);
@@ -138,7 +138,7 @@ export class RecordedOrder {
     const text = contentOf(body);
     for (const [at, each] of said.entries()) {
       if (each.dest !== dest) continue;
-      // A client has one request open, and its answer is its answer, whatever it says.
+      // A response to a client is matched by its request ID alone, whatever its content.
       if (toClient && each.body.in_reply_to === body.in_reply_to) return { at, exact: true };
       if (toClient || each.body.type !== body.type) continue;
       if (contentOf(each.body) === text) return { at, exact: true };
@@ -158,7 +158,7 @@ export class RecordedOrder {
   }
 }
 
-/** What a message says, without the numbers by which answers find their requests. */
+/** Serializes a message body without its `msg_id` and `in_reply_to`. */
 export function contentOf({ msg_id: _, in_reply_to: __, ...content }: Body): string {
   return jsonKey(content);
 }

@@ -1,4 +1,4 @@
-/** A recorded test once more: the same messages in the same order, to nodes as they are now. */
+/** Replays a recorded test by delivering the same messages, in the same order, to the current node program. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -24,19 +24,19 @@ export interface ReplayHooks {
 }
 
 export interface Replayed extends Judged {
-  /** Answers to clients, in the record and this time. */
+  /** The number of responses to clients. */
   readonly answers: number;
-  /** The first answer that is another one; undefined: all are the same. */
+  /** The first response that differs from the recording, if any. */
   readonly first: Difference | undefined;
   readonly different: number;
-  /** Messages between nodes that did not come, and such as the record does not have. */
+  /** The numbers of inter-node messages that were recorded but not sent, and sent but not recorded. */
   readonly missing: number;
   readonly surplus: number;
   readonly crashed: readonly NodeExit[];
 }
 
 export interface Difference {
-  /** Microseconds since the recorded test began. */
+  /** The time in µs since the recorded test began. */
   readonly at: number;
   readonly node: string;
   readonly client: string;
@@ -45,7 +45,7 @@ export interface Difference {
   readonly said: Body | undefined;
 }
 
-/** `bin`: another program than the recorded one, if it was mended elsewhere. */
+/** Replays a test. `bin` overrides the recorded program, for example with a fixed version. */
 export async function replayTest(
   stored: StoredTest,
   bin: string | undefined,
@@ -55,7 +55,7 @@ export async function replayTest(
   const program = await resolveBin(bin ?? test.bin);
   const record = await readJournal(folder);
   const logFolder = mkdtempSync(join(tmpdir(), 'hermes-replay-'));
-  // Without one of its nodes a test is another one.
+  // The replay is meaningless once a node has crashed.
   const lost = new AbortController();
   const network = new RecordedOrder({
     services: seededServices(test.seed),
@@ -111,12 +111,12 @@ export async function replayTest(
 }
 
 interface Part {
-  /** Nodes that the nemesis had killed and started again before these. */
+  /** The nodes that the nemesis killed and restarted before these events. */
   readonly restarted: readonly string[];
   readonly events: readonly JournalEvent[];
 }
 
-/** The record, cut where nodes were started anew. */
+/** Splits the recording at each node restart. */
 function partsOf(record: readonly JournalEvent[], history: readonly TestEvent[]): Part[] {
   const starts = history.filter(({ process, f }) => process === 'nemesis' && f === 'start');
   const parts: Part[] = [];
@@ -130,7 +130,7 @@ function partsOf(record: readonly JournalEvent[], history: readonly TestEvent[])
   return [...parts, { restarted, events: record.slice(from) }];
 }
 
-/** The recorded operations, with what their clients are told now. */
+/** Rebuilds the recorded history with the replayed responses. */
 async function historyOf(
   { test, history }: StoredTest,
   pairs: readonly Pair[],
@@ -153,7 +153,7 @@ async function historyOf(
       while (own[next] !== undefined && own[next]?.body.type !== type) next++;
       const request = own[next++];
       const said = answers.get(`${via} ${String(request?.body.msg_id)}`);
-      if (request === undefined || said === undefined) throw new NoAnswer('no answer');
+      if (request === undefined || said === undefined) throw new NoAnswer('no response');
       return checkedAnswer(node, request.body, said, form);
     };
     return { workload, client: workload.connect(ask, node, options) };
@@ -168,7 +168,7 @@ async function historyOf(
     if (type !== 'invoke' || process === 'nemesis' || completed === undefined) continue;
     const client = within(clients, via, () => connect(via, node));
     const ending = await completionOf(client, invoked);
-    // An answer that came too late then is too late now.
+    // A response that timed out in the recording still counts as a timeout.
     if (completed.error === 'net-timeout') continue;
     const { error: _, exception: __, ...rest } = completed;
     again[completed.index] = { ...rest, value: invoked.value, ...ending };
@@ -184,19 +184,19 @@ function differenceOf({ at, recorded, said }: Pair, record: readonly JournalEven
   return { at, node, client, request: asked?.message?.body, recorded: body, said };
 }
 
-/** The first difference in a sentence, or that there is none. */
+/** Summarizes the replay and describes the first difference, if any. */
 export function replayText({ answers, different, first, missing, surplus }: Replayed): string {
   const between =
     missing + surplus === 0
       ? ''
-      : ` Nodes talked differently among themselves: ${missing} recorded messages did not come, ${surplus} others were held back.`;
-  if (first === undefined) return `All ${answers} answers are those of the record.${between}`;
+      : ` Inter-node traffic differed: ${missing} recorded messages were not sent, and ${surplus} additional ones were withheld.`;
+  if (first === undefined) return `All ${answers} responses match the recording.${between}`;
   const { at, node, client, request, recorded, said } = first;
   return [
-    `${different} of ${answers} answers differ from the record. The first, at ${(at / 1e6).toFixed(3)} s, is that of ${node} to ${client}:`,
-    `  asked     ${saying(request)}`,
+    `${different} of ${answers} responses differ from the recording. The first is from ${node} to ${client} at ${(at / 1e6).toFixed(3)} s:`,
+    `  request   ${saying(request)}`,
     `  recorded  ${saying(recorded)}`,
-    `  now       ${said === undefined ? 'no answer' : saying(said)}`,
+    `  replayed  ${said === undefined ? 'no response' : saying(said)}`,
     ...(between === '' ? [] : [between.trim()]),
   ].join('\n');
 }

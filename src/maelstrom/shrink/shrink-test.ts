@@ -1,6 +1,6 @@
 /**
- * Makes a failing test as small as it can: leaves out faults and requests as long as nodes give the same kind of
- * wrong answer. Each candidate is a test of its own, with real nodes.
+ * Shrinks a failing test by removing faults and requests while it still fails with the same kind of problem. Each
+ * candidate is run as a full test with real nodes.
  */
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -17,30 +17,30 @@ import type { StoredTest } from '../store/stored-test.ts';
 import type { Problem } from '../workloads/workload.ts';
 
 export interface ShrinkOptions {
-  /** Another program than the recorded one. */
+  /** A program to run instead of the recorded one. */
   readonly bin: string | undefined;
-  /** Runs of a plan, of which more than half must fail. */
+  /** The number of runs per candidate, more than half of which must fail. */
   readonly tries: number;
   readonly timeLimitS: number;
-  /** The problems of the recorded test, the most telling first. */
+  /** The problems of the recorded test, most informative first. */
   readonly problems: readonly Problem[];
 }
 
 export interface Shrunk {
   readonly before: TestPlan;
-  /** The smallest test that fails, with its files in `folder`. */
+  /** The smallest failing test. */
   readonly smallest: TestResult;
-  /** Of its last repetitions. */
+  /** How often the smallest test failed when it was repeated at the end. */
   readonly shows: { readonly failures: number; readonly runs: number };
   readonly runs: number;
 }
 
-/** A wait that is not worth a try, ms. */
+/** The length to which longer waits are shortened, in ms, before adding an allowance for latency. */
 const SHORT_MS = 200;
-/** How often the smallest is run in the end: at least, and if there is time. */
+/** The minimum and maximum number of final repetitions of the smallest test. */
 const REPETITIONS = [5, 10] as const;
 
-/** Undefined: the test did not fail again. */
+/** Shrinks a stored test. Returns undefined if the failure does not reproduce. */
 export async function shrinkTest(
   stored: StoredTest,
   options: ShrinkOptions,
@@ -49,8 +49,8 @@ export async function shrinkTest(
   const [problem] = options.problems;
   if (problem === undefined)
     throw new UserError(
-      `Nothing was wrong in ${stored.folder}: there is nothing to shrink.`,
-      'Name a test that was invalid.',
+      `The test in ${stored.folder} found no problem, so there is nothing to shrink.`,
+      'Choose an invalid test.',
     );
   const search = new Search(stored, options, hooks, problem.kind);
   try {
@@ -115,7 +115,7 @@ class Search {
     return performance.now() > this.#until || this.#hooks.signal.aborted;
   }
 
-  /** Leaves out as many units as can go. */
+  /** Removes as many units as possible while the test still fails. */
   async #without<T>(
     units: (plan: TestPlan) => readonly T[],
     leaveOut: (plan: TestPlan, out: ReadonlySet<T>) => TestPlan,
@@ -132,13 +132,13 @@ class Search {
       return false;
     const result = await this.#mostly(plan);
     if (result === undefined) return false;
-    // What was planned, not when it happened: the next candidate is made of it.
+    // Keep the planned times rather than the observed ones, because the next candidate is derived from them.
     this.#best = { ...result, plan };
     this.#hooks.note(`fails with ${sizeText(plan)}`);
     return true;
   }
 
-  /** One of the failing runs, if more than half fail: what shows once in a while helps nobody. */
+  /** Returns a failing run if more than half of the runs fail. A rarely failing test is of little use. */
   async #mostly(plan: TestPlan): Promise<TestResult | undefined> {
     const enough = Math.floor(this.#o.tries / 2) + 1;
     let [failed, passed] = [0, 0];
@@ -180,7 +180,7 @@ class Search {
   }
 }
 
-/** Between two messages of servers, ms. */
+/** Returns the longest gap between two server messages, in ms. */
 async function longestPause(folder: string): Promise<number> {
   const times = (await readJournal(folder)).flatMap(({ at, message }) =>
     message === undefined || isOfClient(message) ? [] : [at / 1000],
@@ -188,7 +188,7 @@ async function longestPause(folder: string): Promise<number> {
   return Math.max(0, ...times.slice(1).map((at, i) => at - (times[i] as number)));
 }
 
-/** What the problem is made of, and the faults until then. */
+/** Returns a plan with only the problem's operations and the faults that precede them. */
 function evidence(
   { requests, faults }: TestPlan,
   history: readonly TestEvent[],
@@ -208,7 +208,7 @@ function evidence(
   return { requests: kept, faults: faults.filter(({ at }) => at <= last) };
 }
 
-/** Names what clients do, one after the other: `3 0`, `3 1`, … for client 3. */
+/** Returns a function that numbers each client's requests: `3 0`, `3 1`, … for client 3. */
 function namesInOrder(): (client: number) => string {
   const counts = new Map<number, number>();
   return (client) => {
@@ -218,7 +218,7 @@ function namesInOrder(): (client: number) => string {
   };
 }
 
-/** The same order, without the long waits between. */
+/** Shortens the long waits in a plan without changing the order of events. */
 function sooner({ requests, faults }: TestPlan, latencyMs: number): TestPlan {
   const times = [
     ...requests.map(({ at }) => at),

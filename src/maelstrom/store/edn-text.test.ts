@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { Seq, edn, fromJson, keyword, prettyEdn } from './edn-text.ts';
 
-test('maps, sets, sequences and words as Clojure prints them', () => {
+test('prints maps, sets, sequences and keywords as Clojure does', () => {
   const x = {
     'valid?': true,
     lost: new Seq([1, 2]),
@@ -13,13 +13,13 @@ test('maps, sets, sequences and words as Clojure prints them', () => {
   expect(edn(fromJson({ a: [1, 'b'] }))).toBe('{"a" [1 "b"]}');
 });
 
-test('long ones stand in lines, each entry under the other', () => {
+test('breaks long collections into aligned lines', () => {
   expect(prettyEdn({ first: 'x'.repeat(50), second: { third: 'y'.repeat(30) } })).toBe(
     `{:first "${'x'.repeat(50)}",\n :second {:third "${'y'.repeat(30)}"}}`,
   );
 });
 
-test('a verdict in doubt is a keyword, other words stay text', () => {
+test('prints an unknown verdict as a keyword and other strings as strings', () => {
   expect(edn({ 'valid?': 'unknown', error: 'unknown' })).toBe(
     '{:valid? :unknown, :error "unknown"}',
   );

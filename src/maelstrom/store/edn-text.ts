@@ -1,10 +1,10 @@
 /**
- * Extensible data notation as Clojure prints it: names of plain objects become keywords, `Map` keeps its keys,
- * `Seq` is printed in round brackets.
+ * Prints EDN as Clojure does. The keys of plain objects become keywords, a `Map` keeps its keys, and a `Seq` is printed
+ * in parentheses.
  */
 import { rawNumber } from '../../harness/wire/node-protocol/json.ts';
 
-/** A word with a colon: `:unknown`. */
+/** An EDN keyword, such as `:unknown`. */
 export class Keyword {
   readonly name: string;
   constructor(name: string) {
@@ -12,7 +12,7 @@ export class Keyword {
   }
 }
 
-/** A sequence, in round brackets. */
+/** An EDN list, printed in parentheses. */
 export class Seq {
   readonly items: readonly unknown[];
   constructor(items: readonly unknown[]) {
@@ -24,13 +24,13 @@ export function keyword(name: string): Keyword {
   return new Keyword(name);
 }
 
-/** On one line. */
+/** Prints a value on one line. */
 export function edn(x: unknown): string {
   const [open, parts, close] = partsOf(x) ?? ['', [scalar(x)], ''];
   return `${open}${parts.map(oneLine).join(open.startsWith('{') ? ', ' : ' ')}${close}`;
 }
 
-/** In lines of about `width` characters, entries below each other where they have no room beside. */
+/** Pretty-prints a value within about `width` columns, with one entry per line in collections that do not fit. */
 export function prettyEdn(x: unknown, width = 78, indent = 0): string {
   const flat = edn(x);
   if (flat.length + indent <= width) return flat;
@@ -49,7 +49,7 @@ export function prettyEdn(x: unknown, width = 78, indent = 0): string {
   return `${open}${lines.join(`${apart}${' '.repeat(inner)}`)}${close}`;
 }
 
-/** An entry of a map has a key. */
+/** An element of a collection. Only map entries have a key. */
 type Part = string | readonly [key: unknown, value: unknown];
 
 function oneLine(part: Part): string {
@@ -81,7 +81,7 @@ function scalar(x: unknown): string {
   return rawNumber(x) ?? JSON.stringify(x);
 }
 
-/** JSON as Clojure reads it: names stay text. */
+/** Converts JSON objects to maps, so that their keys print as strings instead of keywords. */
 export function fromJson(x: unknown): unknown {
   if (Array.isArray(x)) return x.map(fromJson);
   if (typeof x !== 'object' || x === null || rawNumber(x) !== undefined) return x;

@@ -1,10 +1,13 @@
-/** The test that a person means: by its folder, or by its place among all that are stored. */
+/** Finds a stored test by its directory or its index. */
 import { existsSync, readdirSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
 import { isTestFolder, isWhole } from './stored-test.ts';
 
-/** `which`: a folder; or a number as Jepsen counts, -1 for the latest and 0 for the first. Throws a `UserError`. */
+/**
+ * Resolves a directory or a Jepsen-style index (-1 for the latest, 0 for the first). Throws a `UserError` if no test
+ * matches.
+ */
 export function findTest(which: string, store: string): string {
   if (/^-?\d+$/.test(which) && !existsSync(which)) {
     const all = testFolders(store);
@@ -12,17 +15,20 @@ export function findTest(which: string, store: string): string {
     if (found !== undefined) return found;
     throw new UserError(
       all.length === 0
-        ? `There is no test in ${store}.`
-        : `${store} has ${all.length} tests, and none at ${which}.`,
-      '-1 is the latest; --store names another folder.',
+        ? `No tests were found in ${store}.`
+        : `Test index ${which} is out of range: ${store} has ${all.length} tests.`,
+      'Use -1 for the latest test, or --store for another directory.',
     );
   }
   const folder = [which, join(store, which)].find((path) => isTestFolder(path));
   if (folder !== undefined) return realpathSync(folder);
-  throw new UserError(`${which} is no folder of a test.`, `Such as ${join(store, 'latest')}.`);
+  throw new UserError(
+    `${which} is not a test directory.`,
+    `Expected a directory such as ${join(store, 'latest')}.`,
+  );
 }
 
-/** All tests in a store that came to their end, the oldest first. */
+/** Returns the directories of all completed tests in a store, oldest first. */
 export function testFolders(store: string): string[] {
   const folders = (path: string): string[] =>
     existsSync(path)

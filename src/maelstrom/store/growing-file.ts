@@ -1,4 +1,4 @@
-/** A file that grows while a test runs: text is written in blocks. */
+/** An append-only file with buffered writes. */
 import { closeSync, openSync, writeSync } from 'node:fs';
 
 const BLOCK = 1 << 14;

@@ -1,4 +1,4 @@
-/** A history as Jepsen writes it: `history.edn`, a map a line, and `history.txt`, words between tabs. */
+/** Formats a history as Jepsen does: `history.edn` has one map per line, and `history.txt` has tab-separated fields. */
 import type { TestEvent } from '../history.ts';
 import type { LogStep } from '../workloads/log-steps.ts';
 import { edn, fromJson, keyword } from './edn-text.ts';
@@ -25,7 +25,7 @@ export function historyText(history: readonly TestEvent[]): string {
   return lines(history, operationText);
 }
 
-/** `0	:invoke	:write	[0 3]` */
+/** Formats an event as a line of `history.txt`, such as `0 :invoke :write [0 3]` with tabs. */
 export function operationText(event: TestEvent): string {
   const { type, process, f, error, exception } = event;
   const who = process === 'nemesis' ? ':nemesis' : String(process);
@@ -34,7 +34,7 @@ export function operationText(event: TestEvent): string {
   return [who, `:${type}`, `:${f}`, valueText(event), ...said].join('\t');
 }
 
-/** Its value as histories show it. */
+/** Formats an event's value as EDN. */
 export function valueText(event: TestEvent): string {
   return edn(valueOf(event));
 }
@@ -48,7 +48,7 @@ function errorOf(error: TestEvent['error']): unknown {
   return error && [keyword(error[0]), error[1]];
 }
 
-/** Names of steps are keywords, whatever else JSON holds stays text. */
+/** Converts an event's value for EDN. Micro-operation names become keywords, and all other strings stay strings. */
 function valueOf({ process, f, value }: TestEvent): unknown {
   if (process === 'nemesis') return nemesisValue(value);
   if ((f === 'txn' || f === 'poll' || f === 'send') && Array.isArray(value))

@@ -1,7 +1,7 @@
 /**
- * A test in its folder: written when it ends, read by whoever judges, repeats or draws it later. `test.json` says
- * in which format; `events.jsonl` is the history without loss, `plan.json` what was done to the nodes; the other
- * files are those of Maelstrom.
+ * Writes and reads a test directory, so that the test can later be checked, replayed or drawn. `test.json` holds the
+ * options and format version, `events.jsonl` the lossless history, and `plan.json` the requests and faults. The other
+ * files match Maelstrom's.
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,7 +18,7 @@ import { workloadNamed } from '../workloads/workloads.ts';
 import { prettyEdn } from './edn-text.ts';
 import { historyEdn, historyText } from './history-text.ts';
 
-/** Of `test.json`. */
+/** The format version of `test.json`. */
 const FORMAT = 1;
 
 export interface Judged extends Results {
@@ -28,7 +28,7 @@ export interface Judged extends Results {
 export interface ToJudge {
   readonly test: TestOptions;
   readonly history: readonly TestEvent[];
-  /** Nodes that wrote what is no message. */
+  /** The protocol violations of nodes that wrote invalid messages. */
   readonly broken: readonly string[];
   readonly traffic: Traffic;
 }
@@ -88,7 +88,9 @@ export interface JudgedRegister {
   readonly history: readonly TestEvent[];
 }
 
-/** Registers are judged key by key, and each has its own folder; other workloads have none. */
+/**
+ * Returns the per-key results of a register workload, each of which gets its own directory. Other workloads have none.
+ */
 export function registersOf({ document, history }: Judged): JudgedRegister[] {
   const { results } = document['workload'] as { results?: unknown };
   if (!(results instanceof Map)) return [];
@@ -104,7 +106,7 @@ export function registersOf({ document, history }: Judged): JudgedRegister[] {
   }));
 }
 
-/** Is this the folder of such a test, at its end or not? */
+/** Returns whether a directory holds a test, complete or not. */
 export function isTestFolder(folder: string): boolean {
   return existsSync(join(folder, 'messages.jsonl'));
 }
@@ -113,14 +115,14 @@ export function isWhole(folder: string): boolean {
   return existsSync(join(folder, 'test.json'));
 }
 
-/** Throws a `UserError` where there is none, or one that did not come to its end. */
+/** Reads a test. Throws a `UserError` if it is missing or incomplete. */
 export function readTest(folder: string): StoredTest {
   const read = (name: string): string => {
     const path = join(folder, name);
     if (existsSync(path)) return readFileSync(path, 'utf8');
     throw new UserError(
-      `${folder} has no ${name}: it holds no test that came to its end.`,
-      'Name the folder of a test below store/, such as store/latest.',
+      `${folder} does not contain a completed test: ${name} is missing.`,
+      'Choose a test directory under store/, such as store/latest.',
     );
   };
   const { format, broken, ...test } = JSON.parse(read('test.json')) as TestOptions & {
@@ -129,8 +131,8 @@ export function readTest(folder: string): StoredTest {
   };
   if (format > FORMAT)
     throw new UserError(
-      `${folder} was written by a later version of hermes (format ${format}).`,
-      'Read it with that version.',
+      `${folder} was written by a newer version of hermes (format ${format}).`,
+      'Upgrade hermes to read it.',
     );
   const lines = read('events.jsonl').split('\n').filter(Boolean);
   return {

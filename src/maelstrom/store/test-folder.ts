@@ -1,9 +1,9 @@
-/** The folder of a test, where Maelstrom puts it: `store/WORKLOAD/TIME`, with links to the latest. */
+/** Creates test directories in Maelstrom's layout, `store/WORKLOAD/TIME`, with links to the latest. */
 import { join, resolve } from 'node:path';
 import { makeFolder } from '../../history/make-folder.ts';
 import { pointLatest } from '../../history/store.ts';
 
-/** Makes the folder for a test that begins now, and sets the links. */
+/** Creates the directory for a test that begins at `now` and updates the links. */
 export async function makeTestFolder(store: string, workload: string, now: Date): Promise<string> {
   const folder = join(store, workload, stampOf(now));
   // A concurrent test that began in the same millisecond already has this name.
@@ -15,7 +15,7 @@ export async function makeTestFolder(store: string, workload: string, now: Date)
   return folder;
 }
 
-/** Local time and its distance from UTC: `20261219T021138.000Z`, `20261219T021138.000+0200`. */
+/** Formats the local time with its UTC offset, such as `20261219T021138.000Z` or `20261219T021138.000+0200`. */
 function stampOf(now: Date): string {
   const minutes = -now.getTimezoneOffset();
   const local = new Date(now.getTime() + minutes * 60_000).toISOString().replaceAll(/[-:]/g, '');

@@ -1,11 +1,11 @@
-/** `jepsen.log`: all that a test said, one line each, with time and speaker as Jepsen writes them. */
+/** Writes `jepsen.log` in Jepsen's format, with a timestamp, thread and logger on each line. */
 import { GrowingFile } from './growing-file.ts';
 
 export class TestLog {
   readonly #file: GrowingFile;
   readonly #isJson: boolean;
 
-  /** `isJson`: it gets JSON lines. */
+  /** Writes JSON Lines instead of text if `isJson` is set. */
   constructor(path: string, isJson: boolean) {
     this.#file = new GrowingFile(path);
     this.#isJson = isJson;

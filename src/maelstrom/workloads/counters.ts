@@ -1,4 +1,4 @@
-/** Counters whose nodes agree in the end: `g-counter` only grows, `pn-counter` shrinks too. */
+/** Eventually consistent counters. `g-counter` only increases, and `pn-counter` can also decrease. */
 import type { TestEvent } from '../history.ts';
 import { whole } from '../../harness/wire/node-protocol/form.ts';
 import { shown } from '../../harness/wire/node-protocol/message.ts';
@@ -30,15 +30,15 @@ function counter(
   };
 }
 
-export const gCounter = counter('g-counter', 'a counter that only grows', [0, 4]);
-export const pnCounter = counter('pn-counter', 'a counter that grows and shrinks', [-5, 4]);
+export const gCounter = counter('g-counter', 'a grow-only counter', [0, 4]);
+export const pnCounter = counter('pn-counter', 'a counter with increments and decrements', [-5, 4]);
 
-/** Sums are more than this many apart: then only their bounds are told. */
+/** The limit on the number of possible sums that are enumerated. */
 const SUMS_MAX = 1_000_000;
 
 /**
- * Every final read is the sum of all additions that were acknowledged, and of any choice of those with unknown
- * outcome. Reads before the end are not judged.
+ * Checks that every final read equals the sum of all acknowledged additions plus some subset of the indeterminate ones.
+ * Earlier reads are not checked.
  */
 function judgeCounter(history: readonly TestEvent[]): Judgement {
   const adds = history.filter(({ f }) => f === 'add');
@@ -56,7 +56,7 @@ function judgeCounter(history: readonly TestEvent[]): Judgement {
   const expected =
     open.length === 0
       ? `${definite}`
-      : `${ranges.map(([a, b]) => (a === b ? a : `${a} to ${b}`)).join(', ')} (${open.length} additions have an unknown outcome)`;
+      : `${ranges.map(([a, b]) => (a === b ? a : `${a} to ${b}`)).join(', ')} (${open.length} additions are indeterminate)`;
   return {
     results: {
       'valid?': wrong.length === 0,
@@ -66,7 +66,7 @@ function judgeCounter(history: readonly TestEvent[]): Judgement {
     },
     problems: wrong.map(({ node, value, of }) => ({
       kind: 'wrong-sum',
-      why: `${node} says ${shown(value)} at the end; the sum of all additions is ${expected}.`,
+      why: `The final read from ${node} returned ${shown(value)}, but the sum of all additions is ${expected}.`,
       operations: [of as number],
     })),
   };
@@ -87,7 +87,7 @@ function reachable(definite: number, open: readonly number[]): Set<number> {
   return sums;
 }
 
-/** Neighbours joined: `[lower upper]`, both included. */
+/** Merges consecutive sums into inclusive `[lower, upper]` ranges. */
 function rangesOf(sums: ReadonlySet<number>): [number, number][] {
   const ranges: [number, number][] = [];
   for (const sum of [...sums].sort((a, b) => a - b)) {

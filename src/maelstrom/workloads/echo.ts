@@ -1,4 +1,4 @@
-/** The first exercise: a node answers with what it was sent. */
+/** The simplest workload, in which a node returns the value that it was sent. */
 import type { TestEvent } from '../history.ts';
 import { anything } from '../../harness/wire/node-protocol/form.ts';
 import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
@@ -9,7 +9,7 @@ const ANSWER = { type: 'echo_ok', fields: { echo: anything } };
 
 export const echo: MaelstromWorkload = {
   name: 'echo',
-  summary: 'answer with what was asked',
+  summary: 'return the value that was sent',
   idempotent: new Set(),
   connect: (ask) => ({
     invoke: async ({ value }) => (await ask('echo', { echo: value }, ANSWER))['echo'],
@@ -39,7 +39,7 @@ export const echo: MaelstromWorkload = {
         why:
           event.type === 'ok'
             ? `${event.node} was sent ${shown(asked.value)} and echoed ${shown(event.value)}.`
-            : `${event.node} gave no good answer to ${shown(asked.value)}: ${event.exception ?? String(event.error)}.`,
+            : `${event.node} did not return a valid response to ${shown(asked.value)}: ${event.exception ?? String(event.error)}.`,
         operations: [asked.index],
       })),
     };

@@ -1,7 +1,4 @@
-/**
- * Append-only logs by key, as Kafka has them: clients send, poll from where they stand, and commit how far they
- * have come.
- */
+/** Kafka-style append-only logs. Clients send messages, poll from their current offsets and commit their progress. */
 import type { Random } from '../../base/random.ts';
 import { within } from '../../base/within.ts';
 import type { Invocation, TestEvent } from '../history.ts';
@@ -30,7 +27,7 @@ export const kafka: MaelstromWorkload = {
 
 const ENTRIES = mapOf(listOf(tuple(whole, anything)));
 
-/** Where the next poll of each key begins. */
+/** A client that tracks the offset at which the next poll of each key begins. */
 class Consumer implements Client {
   readonly #ask: Ask;
   #next = new Map<string, number>();
@@ -40,7 +37,7 @@ class Consumer implements Client {
   }
 
   async invoke({ f, value, seekToBeginning }: Invocation): Promise<unknown> {
-    if (f === 'crash') throw new Error('the client was thrown away');
+    if (f === 'crash') throw new Error('simulated client crash');
     if (f === 'assign') return this.#assign(value as readonly string[], seekToBeginning === true);
     const [step] = value as readonly [LogStep];
     if (step[0] === 'send') return [await this.#send(step[1], step[2])];
@@ -80,9 +77,9 @@ class Consumer implements Client {
   }
 }
 
-/** Mean time between two clients that are thrown away, divided by their number. */
+/** The mean time between simulated crashes of each client, in ms. */
 const CRASH_MS = 30_000;
-/** One request in so many assigns keys. */
+/** One in this many requests is an `assign`. */
 const ASSIGN = 64;
 
 class LogRequests implements Requests {
@@ -90,7 +87,7 @@ class LogRequests implements Requests {
   readonly #draw: ReturnType<typeof keysInUse>;
   readonly #sent = new Map<string, number>();
   readonly #polled = new Map<string, number>();
-  /** Per key the highest offset that anybody has seen. */
+  /** The highest offset of each key that any client has seen. */
   readonly highest = new Map<string, number>();
   #crashAt: number | undefined;
 
@@ -113,7 +110,7 @@ class LogRequests implements Requests {
     return { f: 'send', value: [['send', String(key), nextValue()]] };
   }
 
-  /** At times those are added of which something was sent and not polled yet. */
+  /** Returns an `assign` operation. With `catchUp`, it includes the keys that have unpolled messages. */
   #assign(catchUp: boolean, key: string): Invocation {
     const unseen = [...this.#sent].flatMap(([k, offset]) =>
       (this.#polled.get(k) ?? -1) < offset ? [k] : [],
@@ -131,7 +128,7 @@ class LogRequests implements Requests {
   }
 }
 
-/** Every client reads all keys from the beginning until it has seen whatever anybody had. */
+/** The final polls, in which every client reads all keys from the beginning up to the highest known offsets. */
 class LastPolls implements FinalRequests {
   readonly everyMs = 200;
   readonly limitMs = 10_000;

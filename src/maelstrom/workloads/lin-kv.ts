@@ -1,4 +1,4 @@
-/** Registers that must be linearizable, each key by itself: read, write, compare-and-set. */
+/** Independent linearizable registers with read, write and compare-and-set. */
 import { within } from '../../base/within.ts';
 import { checkHistory } from '../../checkers/check.ts';
 import type { HistoryEvent } from '../../history/event.ts';
@@ -7,7 +7,7 @@ import { toValue } from '../judge/values.ts';
 import type { Judgement, MaelstromWorkload, Requests, WorkloadOptions } from './workload.ts';
 import { requestRegister } from '../../harness/wire/node-protocol/requests.ts';
 
-/** Processes that use a key before another key takes its place. */
+/** The number of processes that use a key before it is replaced. */
 const PROCESSES = 20;
 const VALUES = 5;
 
@@ -25,7 +25,7 @@ export const linKv: MaelstromWorkload = {
   judge,
 };
 
-/** Groups of clients share a key: as many read as there are nodes, as many write. */
+/** Generates requests. Each key is shared by a group of clients with one reader and one writer per node. */
 function requests({ nodes }: WorkloadOptions): Requests {
   const size = 2 * nodes.length;
   const most = Math.max(PROCESSES, 2 * size);

@@ -1,14 +1,14 @@
-/** The steps of operations on append-only logs, and how far they reach. */
+/** The micro-operations on append-only logs, and the offsets that they reach. */
 import type { TestEvent } from '../history.ts';
 
-/** Offsets and messages of a key, as polls show them. */
+/** The offsets and messages that a poll returns for one key. */
 export type Entries = readonly (readonly [offset: number, message: unknown])[];
-/** One step of an operation, `poll` or `send`, before and after. */
+/** A `poll` or `send` micro-operation, in an invocation or a completion. */
 export type LogStep =
   | readonly ['poll', Readonly<Record<string, Entries>>?]
   | readonly ['send', key: string, message: unknown];
 
-/** Per key the highest offset that an operation sent or polled. */
+/** Returns the highest offset of each key that an operation sent or polled. */
 export function highestOf({ value }: Pick<TestEvent, 'value'>): [string, number][] {
   return (value as readonly LogStep[]).flatMap((step): [string, number][] => {
     if (step[0] === 'send') {
@@ -21,7 +21,7 @@ export function highestOf({ value }: Pick<TestEvent, 'value'>): [string, number]
   });
 }
 
-/** What a poll showed, by key. */
+/** Returns the entries of a poll, by key. */
 export function pollsOf({ f, value }: Pick<TestEvent, 'f' | 'value'>): [string, Entries][] {
   if (f !== 'poll') return [];
   return (value as readonly LogStep[]).flatMap((step) =>

@@ -1,4 +1,4 @@
-/** Elements that all nodes have in the end: `broadcast` and `g-set`. */
+/** The `broadcast` and `g-set` workloads, in which every node must eventually have every element. */
 import { judgeSet } from '../judge/set-full.ts';
 import { anything, listOf } from '../../harness/wire/node-protocol/form.ts';
 import type { Invocation } from '../history.ts';
@@ -6,7 +6,7 @@ import { type MaelstromWorkload, type Requests, adder, mix } from './workload.ts
 
 const READ: Invocation = { f: 'read', value: null };
 
-/** 0, 1, 2, … are added, and read half of the time. */
+/** Generates an even mix of reads and adds of 0, 1, 2, … */
 function adds(f: string): Requests {
   let next = 0;
   return {
@@ -19,7 +19,7 @@ function adds(f: string): Requests {
   };
 }
 
-/** Every client reads once more when the network is whole again. */
+/** Generates one final read per client, to run after the network has healed. */
 export function finalRead(): { next(asker: { client: number }): Invocation | undefined } {
   const done = new Set<number>();
   return {
@@ -33,7 +33,7 @@ export function finalRead(): { next(asker: { client: number }): Invocation | und
 
 export const broadcast: MaelstromWorkload = {
   name: 'broadcast',
-  summary: 'tell every message to all nodes',
+  summary: 'deliver every message to all nodes',
   idempotent: new Set(['read']),
   connect: (ask, _, { topology }) => ({
     ...adder(ask, 'message', ['messages', listOf(anything)]),
@@ -46,7 +46,7 @@ export const broadcast: MaelstromWorkload = {
 
 export const gSet: MaelstromWorkload = {
   name: 'g-set',
-  summary: 'a set that only grows',
+  summary: 'a grow-only set',
   idempotent: new Set(),
   allErrorsOpen: true,
   connect: (ask) => adder(ask, 'element', ['value', listOf(anything)]),

@@ -6,7 +6,7 @@ import type { WorkloadOptions } from './workload.ts';
 const options = { consistencyModels: ['read-committed'] } as unknown as WorkloadOptions;
 const txn = (process: number, asked: unknown, ok: unknown): Op => [process, 'txn', asked, { ok }];
 
-test('a value that nobody wrote is told, and passes as it does in Maelstrom', () => {
+test('reports a value that was never written but accepts it, as Maelstrom does', () => {
   const history = sequential([
     txn(0, [['r', 1, null]], [['r', 1, 0]]),
     txn(1, [['w', 1, 5]], [['w', 1, 5]]),
@@ -19,7 +19,7 @@ test('a value that nobody wrote is told, and passes as it does in Maelstrom', ()
   expect(remarks.join()).toContain('saw 0 in key 1, which nobody ever tried to write. Maelstrom');
 });
 
-test('what failed and was seen is a mistake', () => {
+test("rejects a read of a failed transaction's write", () => {
   const history = sequential([
     [0, 'txn', [['w', 1, 5]], 'fail'],
     txn(2, [['r', 1, null]], [['r', 1, 5]]),

@@ -1,4 +1,4 @@
-/** Transactions over several keys, judged by consistency models: `txn-list-append` and `txn-rw-register`. */
+/** The `txn-list-append` and `txn-rw-register` workloads: multi-key transactions checked against consistency models. */
 import { checkHistory } from '../../checkers/check.ts';
 import { judgeModels } from '../../checkers/elle/models.ts';
 import type { Value } from '../../base/operation.ts';
@@ -33,7 +33,7 @@ function transactions(name: string, summary: string, write: 'append' | 'w'): Mae
 
 export const txnListAppend = transactions(
   'txn-list-append',
-  'transactions that read lists and append to them',
+  'transactions that read and append to lists',
   'append',
 );
 export const txnRwRegister = transactions(
@@ -56,7 +56,7 @@ function txnRequests(options: WorkloadOptions, write: string): Requests {
   };
 }
 
-/** What Elle does not look for: it is told, and changes no verdict. */
+/** The anomalies that Jepsen's Elle does not detect. They are reported but do not affect the verdict. */
 const OURS: ReadonlySet<string> = new Set(['garbage-read', 'no-serial-order']);
 
 function judge(
@@ -104,7 +104,7 @@ function judge(
       .map(({ type, why, operations }) => ({ kind: type, why: `${type}: ${why}`, operations })),
     remarks: [
       ...(verdict.valid === 'unknown' ? [verdict.why] : []),
-      ...beyond.slice(0, 3).map(({ why }) => `${why} Maelstrom lets that pass.`),
+      ...beyond.slice(0, 3).map(({ why }) => `${why} Maelstrom does not treat this as an error.`),
     ],
     evidence: anomalies.map((anomaly) => ({ anomaly, events })),
   };

@@ -1,4 +1,4 @@
-/** Nodes make ids, of any form, that nobody else ever makes. */
+/** The `unique-ids` workload, in which nodes generate globally unique IDs of any type. */
 import { within } from '../../base/within.ts';
 import type { TestEvent } from '../history.ts';
 import { anything } from '../../harness/wire/node-protocol/form.ts';
@@ -11,7 +11,7 @@ const ANSWER = { type: 'generate_ok', fields: { id: anything } };
 
 export const uniqueIds: MaelstromWorkload = {
   name: 'unique-ids',
-  summary: 'make ids that are never made twice',
+  summary: 'generate globally unique IDs',
   idempotent: new Set(),
   connect: (ask) => ({ invoke: async () => (await ask('generate', {}, ANSWER))['id'] }),
   requests: () => ({ next: () => ({ f: 'generate', value: null }) }),
@@ -48,7 +48,7 @@ export const uniqueIds: MaelstromWorkload = {
           first.node === second.node ? `${first.node} twice` : `${first.node} and ${second.node}`;
         return {
           kind: 'duplicate-id',
-          why: `The id ${shown(first.value)} was given out by ${who}${same.length > 2 ? `, ${same.length} times in all` : ''}.`,
+          why: `The ID ${shown(first.value)} was returned by ${who}${same.length > 2 ? `, ${same.length} times in total` : ''}.`,
           operations: [first.of as number, second.of as number],
         };
       }),
@@ -56,7 +56,7 @@ export const uniqueIds: MaelstromWorkload = {
   },
 };
 
-/** Numbers by size, however long; anything else by its text. */
+/** Compares integers of any size numerically, and other values by their JSON text. */
 function less(a: unknown, b: unknown): boolean {
   const [x, y] = [jsonKey(a), jsonKey(b)];
   if (/^-?\d+$/.test(x) && /^-?\d+$/.test(y)) return BigInt(x) < BigInt(y);

@@ -1,7 +1,4 @@
-/**
- * What a workload of Maelstrom is: which requests it makes, what nodes must answer, and what makes a test of it
- * invalid.
- */
+/** Defines a Maelstrom workload: its requests, the responses that it expects, and its checker. */
 import type { Random } from '../../base/random.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import type { HistoryEvent } from '../../history/event.ts';
@@ -12,78 +9,80 @@ import type { Ask } from '../../harness/wire/node-protocol/requests.ts';
 
 export interface WorkloadOptions {
   readonly nodes: readonly string[];
-  /** Clients at work at the same time. */
+  /** The number of concurrent clients. */
   readonly concurrency: number;
   readonly keyCount: number;
   readonly maxTxnLength: number;
   readonly maxWritesPerKey: number;
   readonly consistencyModels: readonly string[];
-  /** Mean latency between servers, ms. */
+  /** The mean latency between servers, in ms. */
   readonly latencyMs: number;
-  /** By node, whom broadcast is told to talk to. */
+  /** The neighbours suggested to each broadcast node. */
   readonly topology: Readonly<Record<string, readonly string[]>>;
 }
 
-/** One client's line to its node. */
+/** A workload's client for one node. */
 export interface Client {
-  /** Once, before the first request. */
+  /** Runs once before the first request. */
   setup?(): Promise<void>;
-  /** The value of the completed operation. */
+  /** Performs an operation and returns its completion value. */
   invoke(op: Invocation): Promise<unknown>;
 }
 
-/** Who is about to ask. */
+/** The client that is about to send a request. */
 export interface Asker {
-  /** Which of the clients, from 0. */
+  /** The client's zero-based index. */
   readonly client: number;
   readonly process: number;
-  /** Milliseconds since the first request. */
+  /** The time in ms since the first request. */
   readonly atMs: number;
 }
 
-/** Draws requests one after the other. */
+/** A generator of requests. */
 export interface Requests {
-  /** `random` belongs to this request alone. */
+  /** Returns the next request. Each request has its own `random`. */
   next(random: Random, asker: Asker): Invocation;
-  /** What became of one. */
+  /** Observes the completion of a request. */
   seen?(event: TestEvent): void;
 }
 
-/** What a client asks at the end, one request after the other; undefined: no more. */
+/** A generator of each client's final requests. `next` returns undefined when the client is done. */
 export interface FinalRequests {
   next(asker: Asker): Invocation | undefined;
   seen?(event: TestEvent): void;
-  /** Milliseconds between two requests of one client, and for all of them; default: none. */
+  /** The optional delay between a client's requests and the optional overall time limit, in ms. */
   readonly everyMs?: number;
   readonly limitMs?: number;
 }
 
 export interface Judgement {
-  /** As Maelstrom has it in `results.edn`: `valid?` and what belongs to the workload. */
+  /** The workload's section of Maelstrom's `results.edn`. */
   readonly results: Readonly<Record<string, unknown>> & { readonly 'valid?': boolean | 'unknown' };
-  /** What is wrong, in sentences, the most telling first. */
+  /** The problems found, most informative first. */
   readonly problems: readonly Problem[];
-  /** What a person should know although it changes no verdict. */
+  /** Notes for the user that do not affect the verdict. */
   readonly remarks?: readonly string[];
-  /** What can be drawn of it. */
+  /** The anomalies that can be drawn. */
   readonly evidence?: readonly Evidence[];
-  /** More that Maelstrom writes beside the results, by the names of the files. */
+  /** Additional files that Maelstrom writes next to the results, by name. */
   readonly documents?: Readonly<Record<string, unknown>>;
 }
 
-/** An anomaly as the checkers of this project tell it, and the history in which they found it. */
+/** An anomaly reported by one of hermes's checkers, with the history in which it was found. */
 export interface Evidence {
   readonly anomaly: Anomaly;
   readonly events: readonly HistoryEvent[];
 }
 
 export interface Problem {
-  /** What goes wrong, in one word: a smaller test must show the same. */
+  /** The type of problem, which a shrunk test must reproduce. */
   readonly kind: string;
   readonly why: string;
-  /** Indices of the invocations that show it, in their order. */
+  /** The indices of the invocations involved, in order. */
   readonly operations: readonly number[];
-  /** Which messages have to do with it; absent: those of the operations. */
+  /**
+   * Selects the inter-node messages that concern the problem. By default only the operations' own messages are shown.
+   */
   readonly about?: (body: Body) => boolean;
 }
 
@@ -93,21 +92,21 @@ export interface MaelstromWorkload {
   connect(ask: Ask, node: string, options: WorkloadOptions): Client;
   requests(options: WorkloadOptions): Requests;
   final?(options: WorkloadOptions, requests: Requests): FinalRequests;
-  /** Operations that change nothing: without a good answer they have failed, whatever happened. */
+  /** The operations without side effects, which can be recorded as failed after any error or timeout. */
   readonly idempotent: ReadonlySet<string>;
-  /** True: no error is definite here. */
+  /** Whether every error is treated as indeterminate. */
   readonly allErrorsOpen?: true;
   judge(history: readonly TestEvent[], options: WorkloadOptions): Judgement;
 }
 
-/** Half of one, half of the other. */
+/** Picks one of the generators uniformly at random. */
 export function mix(random: Random, ...makes: readonly (() => Invocation)[]): Invocation {
   return random.pick(makes)();
 }
 
 /**
- * The client of something that is added to and read. `added`: the field of requests with what is added; `read`: that
- * of answers with what is there, and its form.
+ * Returns a client for a set or counter. `added` is the request field for the added value, and `read` is the response
+ * field and its schema.
  */
 export function adder(ask: Ask, added: string, [read, form]: readonly [string, Form]): Client {
   return {
@@ -121,8 +120,8 @@ export function adder(ask: Ask, added: string, [read, form]: readonly [string, F
 }
 
 /**
- * Draws from the keys that are in use at a time, each twice as often as the one before. Each value of a key is written
- * once, and a key that was written often enough gives way to a new one.
+ * Returns a key generator with an exponential distribution: each active key is twice as likely as the previous one.
+ * Written values are unique per key, and a key is replaced after `maxWritesPerKey` writes.
  */
 export function keysInUse({
   keyCount,

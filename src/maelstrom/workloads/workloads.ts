@@ -1,4 +1,4 @@
-/** Maelstrom's ten workloads, by name. */
+/** Maelstrom's ten workloads. */
 import { gCounter, pnCounter } from './counters.ts';
 import { echo } from './echo.ts';
 import { kafka } from './kafka.ts';
@@ -21,7 +21,7 @@ export const WORKLOADS: readonly MaelstromWorkload[] = [
   uniqueIds,
 ];
 
-/** The name must be one of them. */
+/** Returns the workload with this name, which must exist. */
 export function workloadNamed(name: string): MaelstromWorkload {
   return WORKLOADS.find((workload) => workload.name === name) as MaelstromWorkload;
 }

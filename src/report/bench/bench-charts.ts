@@ -1,4 +1,4 @@
-/** The charts of a benchmark: one for each thing that was varied while all else was equal. Pure. */
+/** Builds the charts of a benchmark, one for each parameter that varied while the others were constant. */
 import type { Crash } from '../../bench/crash.ts';
 import { chosenText } from '../../bench/mix.ts';
 import { PAPER_RIVALS, paperRatio } from '../../bench/paper.ts';
@@ -6,22 +6,22 @@ import { loadKey, ratioOf } from '../../bench/ratio.ts';
 import type { Row, Spread } from '../../bench/row.ts';
 import { type Chart, type Point, type Series, colorOf } from '../charts/line-chart.ts';
 
-/** What varies along the x axis of a chart. */
+/** The parameter on a chart's x axis. */
 interface Axis {
   readonly name: string;
-  /** Rows of several sessions are drawn together: a cluster has one size. */
+  /** Whether rows from different sessions share a chart, as is necessary for cluster sizes. */
   readonly across?: boolean;
   of(row: Row): number;
-  /** The row with this value left out: rows that are then equal belong together. */
+  /** Returns the row with this parameter cleared. Rows that are then equal share a chart. */
   without(row: Row): Row;
   title(row: Row): string;
 }
 
 const keysText = ({ mix }: Row): string =>
-  mix.chosen === 'uniform' ? 'uniform keys' : `keys by ${chosenText(mix.chosen)}`;
+  mix.chosen === 'uniform' ? 'uniform keys' : `${chosenText(mix.chosen)} keys`;
 
 const OVER_WRITES: Axis = {
-  name: 'percent of writes',
+  name: 'writes (%)',
   of: ({ mix }) => mix.writes,
   without: (row) => ({ ...row, mix: { ...row.mix, writes: 0 } }),
   title: (row) => `${row.nodes} replicas, ${keysText(row)}`,
@@ -37,7 +37,7 @@ const AXES: readonly Axis[] = [
     title: (row) => `${row.mix.writes} % writes, ${keysText(row)}`,
   },
   {
-    name: 'requests that a client has open',
+    name: 'requests in flight per client',
     of: ({ depth }) => depth,
     without: (row) => ({ ...row, depth: 0 }),
     title: (row) => `${row.nodes} replicas, ${row.mix.writes} % writes, ${keysText(row)}`,
@@ -46,7 +46,7 @@ const AXES: readonly Axis[] = [
 
 type Measured = Pick<Row, 'store' | 'durability'>;
 
-/** Names of stores, with their durability where a store was measured with several. */
+/** Returns a function that labels a store, adding its durability if it was measured with more than one. */
 export function labels(rows: readonly Measured[]): (row: Measured) => string {
   return (row) =>
     rows.some(({ store, durability }) => store === row.store && durability !== row.durability)
@@ -59,7 +59,7 @@ export function benchCharts(rows: readonly Row[]): readonly Chart[] {
   return [
     ...AXES.flatMap((axis) => throughput(closed, rows, axis)),
     ...latency(rows, 'median', ({ p50Ms }) => p50Ms),
-    ...latency(rows, '99 of 100 within', ({ p99Ms }) => p99Ms),
+    ...latency(rows, 'p99', ({ p99Ms }) => p99Ms),
   ];
 }
 
@@ -69,10 +69,10 @@ function throughput(closed: readonly Row[], all: readonly Row[], axis: Axis): Ch
     `${axis.across === true ? '' : row.session} ${loadKey(axis.without(row))}`;
   return groups(closed, key).flatMap((group) => {
     const series = seriesOf(group, all, (row) => point(axis.of(row), row.perSecond));
-    // With several stores measured, a chart of a single one compares nothing.
+    // If several stores were measured, a chart with only one of them is omitted.
     if (series.length < Math.min(2, stores)) return [];
     const title = axis.title(group[0] as Row);
-    return [{ title, x: axis.name, y: 'answers a second', series, end: 'steps' }];
+    return [{ title, x: axis.name, y: 'operations per second', series, end: 'steps' }];
   });
 }
 
@@ -86,7 +86,7 @@ function latency(rows: readonly Row[], title: string, of: (row: Row) => Spread):
       return [
         {
           title: `Latency, ${title}: ${nodes} replicas, ${mix.writes} % writes`,
-          x: 'answers a second',
+          x: 'operations per second',
           y: 'latency',
           latencies: true,
           series,
@@ -96,7 +96,7 @@ function latency(rows: readonly Row[], title: string, of: (row: Row) => Spread):
   );
 }
 
-/** Hermes against its rivals, as measured here and as in the paper. */
+/** Builds the charts of Hermes's throughput relative to other protocols, as measured and as published. */
 export function ratioCharts(rows: readonly Row[]): readonly Chart[] {
   const closed = rows.filter(({ rate }) => rate === null);
   const key = (row: Row): string => `${row.session} ${loadKey(OVER_WRITES.without(row))}`;
@@ -119,12 +119,12 @@ export function ratioCharts(rows: readonly Row[]): readonly Chart[] {
       ];
     });
     if (series.length === 0) return [];
-    const title = `Hermes : rival. ${OVER_WRITES.title(group[0] as Row)}`;
-    return [{ title, x: OVER_WRITES.name, y: 'times as much', series, end: 'steps' }];
+    const title = `Hermes relative to others: ${OVER_WRITES.title(group[0] as Row)}`;
+    return [{ title, x: OVER_WRITES.name, y: 'throughput ratio', series, end: 'steps' }];
   });
 }
 
-/** Steps of the measurement in one step of the chart. */
+/** The number of measurement intervals per chart point. */
 const BIN = 5;
 
 export function crashCharts(crashes: readonly Crash[]): readonly Chart[] {
@@ -137,16 +137,16 @@ export function crashCharts(crashes: readonly Crash[]): readonly Chart[] {
       return { x: (bin * BIN * stepMs) / 1000, y: (answers * 1000) / (BIN * stepMs) };
     });
     return {
-      title: `${store}: a ${victim} dies`,
+      title: `${store}: ${victim} crash`,
       x: 'seconds',
-      y: 'answers a second',
+      y: 'operations per second',
       series: [{ name: store, color: colorOf(i), line: 'plain', points }],
       faults: [{ kind: 'kill', name: 'killed', from: killedMs / 1000, to: revivedMs / 1000 }],
     };
   });
 }
 
-/** Lines of at least two points. */
+/** Builds one series per store, omitting those with fewer than two points. */
 function seriesOf(group: readonly Row[], all: readonly Row[], of: (row: Row) => Point): Series[] {
   const label = labels(all);
   const order = [...new Set(all.map(label))];
@@ -160,7 +160,7 @@ function seriesOf(group: readonly Row[], all: readonly Row[], of: (row: Row) => 
     .filter(({ points }) => new Set(points.map(({ x }) => x)).size > 1);
 }
 
-/** The first point of those with the same x. */
+/** Keeps only the first point for each x. */
 function onePerX(points: readonly Point[]): Point[] {
   return points.filter(({ x }, i) => points.findIndex((each) => each.x === x) === i);
 }

@@ -48,7 +48,7 @@ const rows = [
   row('etcd', 5, 200, { durability: 'not synced' }),
 ];
 
-test('a drawing for what was varied, and none for what was not', () => {
+test('draws a chart only for parameters that varied', () => {
   expect(
     benchCharts(rows).map(({ title, series }) => [title, series.map(({ name }) => name)]),
   ).toEqual([['5 replicas, uniform keys', ['hermes', 'craq']]]);
@@ -58,7 +58,7 @@ test('a drawing for what was varied, and none for what was not', () => {
   expect(benchCharts(open).map(({ y }) => y)).toEqual(['latency', 'latency']);
 });
 
-test("measured ratios stand beside the paper's", () => {
+test("shows the measured ratios next to the paper's", () => {
   const [drawn] = ratioCharts(rows);
   const points = drawn?.series.map(({ name, points: all }) => [name, all.map(({ y }) => y)]);
   expect(points).toEqual([
@@ -67,17 +67,17 @@ test("measured ratios stand beside the paper's", () => {
   ]);
 });
 
-test('a page holds drawings, ratios and all rows, and nothing of a name becomes markup', () => {
+test('renders charts, ratios and all rows, and escapes store names', () => {
   const document: BenchDocument = { ...about, rows, crashes: [] };
   const page = benchPage(document);
   expect(page).toContain('hermes bench &lt;x&gt;');
   expect(page.match(/<svg /g)).toHaveLength(2);
-  expect(page).toContain('25.00 ±1 %'); // etcd without syncing; with it there is no ratio
+  expect(page).toContain('25.00 ±1 %'); // Only etcd without syncing is comparable, so only it has a ratio.
   expect(page).not.toContain('50.00');
   expect(page).not.toMatch(/NaN|undefined/);
 });
 
-test('the table of a terminal fits 80 columns and says what kept a store back', () => {
+test('fits the terminal table in 80 columns and names the bottleneck', () => {
   const stuck = row('hermes', 5, 5000, { limit: 'generators', failed: 3, error: 'EXPIRED' });
   const text = benchText({ ...about, rows: [stuck, row('zab:local', 5, 123_456)], crashes: [] });
   expect(text).toMatch(/hermes +5,000 +±10 % +2 ms +10 ms +12\.3 +GENERATOR +in memory/);

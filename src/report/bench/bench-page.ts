@@ -1,4 +1,4 @@
-/** The results of a benchmark as one page that needs no other file: charts, ratios, every figure. Pure. */
+/** Renders the results of a benchmark as a self-contained HTML page with charts, ratios and all measurements. */
 import { availableParallelism } from 'node:os';
 import { count, duration } from '../../base/figures.ts';
 import type { BenchDocument } from '../../bench/document.ts';
@@ -18,28 +18,28 @@ const STYLE = [
   '.charts figure{margin:8px 0}.charts figure svg{min-width:0}.charts .head{font-size:14px}',
 ].join('\n');
 
-/** The text of an HTML file. */
+/** Returns the HTML of the page. */
 export function benchPage(document: BenchDocument): string {
   const { rows, crashes, missing = [] } = document;
-  const body = html`<h1>How much stores answer, and how soon</h1>
+  const body = html`<h1>Throughput and latency benchmark</h1>
     ${aboutOf(document)} ${missing.map((text) => html`<p class="doubt">Not measured: ${text}</p>`)}
     ${figures('Throughput and latency', benchCharts(rows))}
-    ${figures('Hermes and its rivals, here and in the paper', ratioCharts(rows), PAPER)}
-    ${figures('The loss of a replica', crashCharts(crashes), OUTAGE)} ${crashTable(document)}
+    ${figures('Hermes relative to other protocols, measured and published', ratioCharts(rows), PAPER)}
+    ${figures('Replica failure', crashCharts(crashes), OUTAGE)} ${crashTable(document)}
     ${ratioTables(rows)} ${rowTable(rows)}`;
   return page('hermes bench', body, { style: STYLE, script: '' });
 }
 
 const PAPER =
-  'Dashed: what the paper measured on five servers of 20 cores with RDMA (Katsarakis et al., ASPLOS 2020, figures 5 and 7).';
-const OUTAGE = 'Answers of all replicas together.';
+  'Dashed lines are the published results on five 20-core servers with RDMA (Katsarakis et al., ASPLOS 2020, Figures 5 and 7).';
+const OUTAGE = 'Total throughput of all replicas.';
 
 function aboutOf({ command, at, machine, loadBefore, equalCpu, rows }: BenchDocument): Html {
   const { cores = null, clients = 0, mix } = rows[0] ?? {};
   const busy = availableParallelism() / 2;
   const shares =
     equalCpu === true
-      ? `${cores} cores for each replica`
+      ? `${cores} cores per replica`
       : equalCpu === false
         ? 'not limited'
         : `not equal: ${equalCpu}`;
@@ -48,8 +48,8 @@ function aboutOf({ command, at, machine, loadBefore, equalCpu, rows }: BenchDocu
     <dd><code>${command}</code></dd>
     <dt>machine</dt>
     <dd>
-      ${machine}; load before it began:
-      ${loadBefore}${loadBefore > busy && html` <span class="doubt">(busy: do not trust small differences)</span>`}
+      ${machine}; load average at the start:
+      ${loadBefore}${loadBefore > busy && html` <span class="doubt">(the machine was busy, so small differences are unreliable)</span>`}
     </dd>
     <dt>CPU</dt>
     <dd>${shares}</dd>
@@ -78,7 +78,7 @@ function figures(title: string, charts: readonly Chart[], remark = ''): Html | u
 
 function crashTable({ crashes }: BenchDocument): Html | undefined {
   if (crashes.length === 0) return undefined;
-  const columns = ['', 'killed', 'no answers for', 'a second before', 'without it'];
+  const columns = ['', 'killed', 'outage', 'ops/s before', 'ops/s while down'];
   const label = labels(crashes);
   const rows = crashes.map((crash) => [
     label(crash),
@@ -98,11 +98,11 @@ function rowTable(rows: readonly Row[]): Html | undefined {
   const columns = [
     { name: 'store' },
     ...LOAD,
-    ...['due/s', 'answers/s', '±', 'median', '99 %', '99.9 %', 'CPU µs', 'busiest'].map((name) => ({
+    ...['target/s', 'ops/s', '±', 'p50', 'p99', 'p99.9', 'CPU µs', 'busiest'].map((name) => ({
       name,
       figures: true,
     })),
-    ...['limit', 'writes are', 'reads are'].map((name) => ({ name })),
+    ...['limit', 'durability', 'read guarantee'].map((name) => ({ name })),
   ];
   const lines = rows.map((row) => [
     row.store,
@@ -116,11 +116,11 @@ function rowTable(rows: readonly Row[]): Html | undefined {
     row.reads,
   ]);
   return html`<section>
-    <h2>All figures</h2>
+    <h2>All measurements</h2>
     ${table(columns, lines)}
     <p class="soft">
-      CPU: of all replicas for an answer, and of the one that used most. Limit: what kept the store
-      from more.
+      CPU time is per operation, for all replicas and for the busiest one. The limit is the
+      bottleneck.
     </p>
   </section>`;
 }

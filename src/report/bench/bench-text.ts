@@ -1,4 +1,4 @@
-/** The results of a benchmark, as tables for a terminal. */
+/** Formats the results of a benchmark as tables for a terminal. */
 import { availableParallelism } from 'node:os';
 import { count, duration, plural } from '../../base/figures.ts';
 import type { Crash } from '../../bench/crash.ts';
@@ -9,7 +9,7 @@ import { aligned } from '../text.ts';
 import { labels } from './bench-charts.ts';
 import { answerCells, cpuCells, limitText } from './cells.ts';
 
-/** A table for each load, the stores below each other. */
+/** Formats one table per load, with a row for each store. */
 export function benchText(document: BenchDocument): string {
   const { rows, crashes, loadBefore, equalCpu, missing = [] } = document;
   return [
@@ -19,30 +19,32 @@ export function benchText(document: BenchDocument): string {
     ...missing.map((text) => `Not measured: ${text}`),
     ...(loadBefore > availableParallelism() / 2
       ? [
-          `The machine was busy before this began (load ${loadBefore}): do not trust small differences.`,
+          `The machine was already busy (load average ${loadBefore}), so small differences are unreliable.`,
         ]
       : []),
-    ...(typeof equalCpu === 'string' ? [`Replicas had no equal CPU: ${equalCpu}.`] : []),
+    ...(typeof equalCpu === 'string'
+      ? [`The replicas did not have equal CPU shares: ${equalCpu}.`]
+      : []),
   ]
     .join('\n')
     .trimEnd();
 }
 
 function headOf({ nodes, mix, clients, depth, rate, cores }: Row): string {
-  const each = cores === null ? '' : ` of ${cores} cores each`;
-  const keys = `${count(mix.keys)} keys, values of ${count(mix.valueBytes)} bytes`;
-  const open = depth === 1 ? '' : `, ${depth} requests open at each`;
+  const each = cores === null ? '' : ` with ${cores} cores each`;
+  const keys = `${count(mix.keys)} keys, ${count(mix.valueBytes)}-byte values`;
+  const open = depth === 1 ? '' : `, ${depth} requests in flight each`;
   const due =
     rate === null
       ? ''
       : rate === 'recorded'
-        ? ', due as recorded'
-        : `, ${count(rate)} requests due a second`;
+        ? ', recorded timing'
+        : `, target ${count(rate)} requests/s`;
   return `${plural(nodes, 'replica')}${each}, ${mixText(mix)}, ${keys}\n${plural(clients, 'client')}${open}${due}`;
 }
 
 function table(rows: readonly Row[]): string[] {
-  const head = ['', 'answers/s', '', 'p50', 'p99', 'CPU µs', 'limit', 'writes are'];
+  const head = ['', 'ops/s', '', 'p50', 'p99', 'CPU µs', 'limit', 'durability'];
   const cells = rows.map((row) => [
     row.store,
     ...answerCells(row),
@@ -58,13 +60,14 @@ function remarks(rows: readonly Row[]): string[] {
   const failed = rows.filter((row) => row.failed > 0);
   return [
     ...(limits.has('generators')
-      ? ['GENERATOR: the clients were busy all the time; the store can do more.']
+      ? ['GENERATOR: the load generators were saturated, so the store can go faster.']
       : []),
     ...(limits.has('machine')
-      ? ['machine: all cores were busy, with clients and other programs too.']
+      ? ['machine: all cores were busy, including with clients and other programs.']
       : []),
     ...failed.map(
-      ({ store, failed: n, error }) => `${store}: ${plural(n, 'request')} failed, first: ${error}`,
+      ({ store, failed: n, error }) =>
+        `${store}: ${plural(n, 'request')} failed; first error: ${error}`,
     ),
   ];
 }
@@ -72,15 +75,15 @@ function remarks(rows: readonly Row[]): string[] {
 const BLOCKS = ' ▁▂▃▄▅▆▇█';
 const WIDTH = 64;
 
-/** Throughput through the loss of a node, as a line of blocks for each store. */
+/** Formats each store's throughput during a node failure as a sparkline. */
 function crashText(crashes: readonly Crash[]): string[] {
   const [first] = crashes;
   if (first === undefined) return [];
   const label = labels(crashes);
   const { victim, nodes } = first;
-  const who = victim === 'leader' ? 'the replica that leads' : 'a replica that does not lead';
+  const who = victim === 'leader' ? 'the leader' : 'a follower';
   return [
-    `${plural(nodes, 'replica')}; ${who} is killed at ✘ and started again at ↑`,
+    `${plural(nodes, 'replica')}; ${who} is killed at ✘ and restarted at ↑`,
     ...crashes.flatMap((crash) => ['', ...linesOf(crash, label(crash))]),
     '',
   ];
@@ -94,7 +97,7 @@ function linesOf(crash: Crash, store: string): string[] {
   const at = (ms: number): number => Math.floor((ms / total) * WIDTH);
   const marks = ' '.repeat(at(killedMs)) + '✘'.padEnd(at(revivedMs) - at(killedMs)) + '↑';
   return [
-    `  ${store}: no answers for ${duration(outageMs.median)}${spread}; ${count(before)} a second before, ${count(after)} without it`,
+    `  ${store}: outage ${duration(outageMs.median)}${spread}; ${count(before)} ops/s before, ${count(after)} while the replica was down`,
     `  ${bars(steps)}`,
     `  ${marks}`,
   ];

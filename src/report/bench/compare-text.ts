@@ -1,9 +1,9 @@
-/** What changed between two benchmarks, as lines for a terminal. */
+/** Formats the comparison of two benchmarks for a terminal. */
 import { plural } from '../../base/figures.ts';
 import { mixText } from '../../bench/mix.ts';
 import type { Change, Comparison } from '../../bench/compare.ts';
 
-const FIGURES = { perSecond: 'answers/s', p50Ms: 'median', p99Ms: 'p99' } as const;
+const FIGURES = { perSecond: 'ops/s', p50Ms: 'median', p99Ms: 'p99' } as const;
 
 export function compareText({ changes, unmatched, otherMachine }: Comparison): string {
   const of = (judgement: Change['judgement']): Change[] =>
@@ -12,14 +12,16 @@ export function compareText({ changes, unmatched, otherMachine }: Comparison): s
   return [
     ...worse.map((change) => `✘ worse    ${changeText(change)}`),
     ...better.map((change) => `✔ better   ${changeText(change)}`),
-    `${plural(of('same').length, 'figure')} within the noise, ${worse.length} worse, ${better.length} better`,
+    `${plural(of('same').length, 'metric')} within the noise, ${worse.length} worse, ${better.length} better`,
     ...(unknown.length > 0
       ? [
-          `? ${plural(unknown.length, 'figure')} cannot be judged: one round says nothing of the noise`,
+          `? ${plural(unknown.length, 'metric')} cannot be compared: one round gives no estimate of the noise`,
         ]
       : []),
-    ...(unmatched > 0 ? [`${plural(unmatched, 'row')} in one of the two files alone`] : []),
-    ...(otherMachine ? ['The machines differ: so may the figures, for that reason alone.'] : []),
+    ...(unmatched > 0 ? [`${plural(unmatched, 'row')} found in only one of the two files`] : []),
+    ...(otherMachine
+      ? ['The results come from different machines, which may explain the differences.']
+      : []),
   ].join('\n');
 }
 
@@ -28,6 +30,6 @@ function changeText({ before, after, figure, ratio }: Change): string {
   const percent = `${ratio > 1 ? '+' : '−'}${Math.abs(Math.round(100 * (ratio - 1)))} %`;
   const from = before[figure].median.toLocaleString('en-US');
   const to = after[figure].median.toLocaleString('en-US');
-  const load = `${nodes} replicas, ${mixText(mix)}, ${depth} open`;
+  const load = `${nodes} replicas, ${mixText(mix)}, ${depth} in flight`;
   return `${store} (${durability}), ${load}: ${FIGURES[figure]} ${percent} (${from} → ${to})`;
 }

@@ -1,4 +1,4 @@
-/** Hermes against each store that took turns with it, as tables. Both wait for the disk, or neither does. Pure. */
+/** Renders tables that compare Hermes with each store measured in turns with it at the same durability. */
 import { PAPER_RIVALS, paperRatio } from '../../bench/paper.ts';
 import { ratioOf, sameDurability, tookTurns } from '../../bench/ratio.ts';
 import type { Row } from '../../bench/row.ts';
@@ -18,18 +18,18 @@ export function ratioTables(rows: readonly Row[]): Html | undefined {
     return mine === undefined || its === undefined ? undefined : (its / mine).toFixed(2);
   });
   return html`<section>
-    <h2>How many times as much Hermes answers</h2>
+    <h2>Throughput of Hermes relative to other stores</h2>
     ${answers}
     <p class="soft">
-      Medians of the rounds, each round with its neighbour. In brackets: the paper. Stores that wait
-      for a disk are not compared with one that does not.
+      Each value is the median of the per-round ratios, with the paper's ratio in parentheses.
+      Stores that sync to disk are not compared with stores that do not.
     </p>
-    <h3>The same by CPU time</h3>
+    <h3>CPU efficiency of Hermes relative to other stores</h3>
     ${cpu}
     <p class="soft">
-      CPU time that the busiest replica of the other store uses for an answer, divided by that of
-      Hermes: how much more Hermes would answer if CPU alone were the limit. Other programs on the
-      machine change it little.
+      Each value is the CPU time per operation of the other store's busiest replica, divided by that
+      of Hermes. It predicts the throughput ratio when CPU is the only bottleneck, and is barely
+      affected by other load on the machine.
     </p>
   </section>`;
 }
@@ -53,7 +53,7 @@ function ratioTable(
     return cells.every((cell) => cell === '') ? [] : [[...loadCells(own), ...cells]];
   });
   if (lines.length === 0) return undefined;
-  return table([...LOAD, ...names.map((name) => ({ name: `: ${name}`, figures: true }))], lines);
+  return table([...LOAD, ...names.map((name) => ({ name: `vs. ${name}`, figures: true }))], lines);
 }
 
 function comparable(own: Row, other: Row): boolean {

@@ -1,6 +1,6 @@
-/** Values to mark on the axes of a drawing. */
+/** Computes the tick values of chart axes. */
 
-/** Round values from 0 to at most `max`, about `wanted` of them. */
+/** Returns about `wanted` round values from 0 to at most `max`. */
 export function ticks(max: number, wanted: number): number[] {
   if (!(max > 0)) return [0];
   const rough = max / wanted;
@@ -9,20 +9,23 @@ export function ticks(max: number, wanted: number): number[] {
   return Array.from({ length: Math.floor(max / step + 1e-9) + 1 }, (_, i) => i * step);
 }
 
-/** The least round value that is not below `max`: top of an axis. */
+/** Returns the smallest round value that is at least `max`, for the top of an axis. */
 export function roundUp(max: number): number {
   if (!(max > 0)) return 1;
   const power = 10 ** Math.floor(Math.log10(max));
   return ([1, 1.5, 2, 3, 4, 5, 6, 8].find((digit) => digit * power >= max) ?? 10) * power;
 }
 
-/** The greatest of 1, 2 and 5 times a power of ten that is not above `max`, which is above 0. */
+/**
+ * Returns the largest value of the form 1, 2 or 5 times a power of ten that does not exceed `max`, which must be
+ * positive.
+ */
 export function roundDown(max: number): number {
   const power = 10 ** Math.floor(Math.log10(max));
   return ([5, 2].find((digit) => digit * power <= max) ?? 1) * power;
 }
 
-/** `1.2 k`, `800`: short enough for an axis. */
+/** Formats a number compactly for an axis, such as `12 k` or `800`. */
 export function short(x: number): string {
   if (x >= 1e6) return `${Number((x / 1e6).toPrecision(3))} M`;
   return x >= 10_000 ? `${Number((x / 1e3).toPrecision(3))} k` : String(Number(x.toPrecision(4)));

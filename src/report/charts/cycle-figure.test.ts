@@ -1,4 +1,4 @@
-/** Drawings of anomalies that random stores show. */
+/** Tests the diagrams of anomalies found in randomly generated histories. */
 import { expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
 import { judgeTransactions } from '../../checkers/elle/judge-transactions.ts';
@@ -27,13 +27,13 @@ function anomalies(cases: number): Anomaly[] {
 
 const DRAWN = anomalies(60);
 
-test('every kind of anomaly is among them', () => {
+test('covers every type of anomaly', () => {
   const types = new Set(DRAWN.map(({ type }) => type));
   for (const type of ['G0', 'G1a', 'G1c', 'G-single-item', 'lost-update', 'cyclic-versions'])
     expect(types, type).toContain(type);
 });
 
-test('no two boxes of a drawing cover each other, and all lies inside it', () => {
+test('keeps boxes from overlapping and within the diagram', () => {
   for (const anomaly of DRAWN) {
     const shown = shownCycle(anomaly);
     if (shown === undefined) throw new Error(`${anomaly.type} is not drawn`);
@@ -51,7 +51,7 @@ test('no two boxes of a drawing cover each other, and all lies inside it', () =>
   }
 });
 
-test('a cycle is closed: each of its transactions has an arrow in and one out', () => {
+test('gives each transaction in a cycle an incoming and an outgoing arrow', () => {
   for (const anomaly of DRAWN) {
     if (anomaly.detail?.['cycle'] === undefined) continue;
     const { boxes, arrows } = shownCycle(anomaly) ?? { boxes: [], arrows: [] };
@@ -66,7 +66,7 @@ test('a cycle is closed: each of its transactions has an arrow in and one out', 
   }
 });
 
-test('a file by itself is well-formed, whatever keys and values are called', () => {
+test('produces a well-formed SVG file for any keys and values', () => {
   const [first] = DRAWN.filter(({ detail }) => detail?.['cycle'] !== undefined);
   const steps = first?.detail?.['cycle'] as readonly object[];
   const odd = {
@@ -80,7 +80,7 @@ test('a file by itself is well-formed, whatever keys and values are called', () 
   expect(text).not.toContain('<b a');
 });
 
-test('with letters a drawing fits a terminal, and names every edge', () => {
+test('fits the text diagram in a terminal and labels every edge', () => {
   for (const anomaly of DRAWN) {
     const lines = cycleText(anomaly);
     const { arrows } = shownCycle(anomaly) ?? { arrows: [] };
@@ -89,7 +89,7 @@ test('with letters a drawing fits a terminal, and names every edge', () => {
   }
 });
 
-test('what is no anomaly of transactions is not drawn', () => {
+test('draws nothing for a non-transactional anomaly', () => {
   const other = { type: 'nonlinearizable', key: 1, why: 'no order', operations: [1, 2] };
   expect(cycleFigure(other)).toBeUndefined();
   expect(cycleText(other)).toEqual([]);

@@ -1,7 +1,6 @@
 /**
- * A drawing of an anomaly of transactions in SVG: a row for each process, a box for each transaction from its
- * invocation to its completion (in the order of events, not to scale), an arrow for each edge with its kind and key. It
- * can be part of a page, or a file of its own.
+ * Draws a transactional anomaly as SVG, either inline or as a file. Each process has a row, each transaction a box from
+ * invocation to completion (in event order, not to scale), and each edge an arrow labelled with its type and key.
  */
 import { xmlText } from '../../base/xml-text.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
@@ -11,11 +10,11 @@ import { LETTER, round } from './frame.ts';
 import { type Box, shownCycle } from './shown-cycle.ts';
 import { STYLE } from './style.ts';
 
-/** Height of the title in a file of its own. */
+/** The height of the title in a standalone file. */
 const HEAD = 56;
-const HINT = 'in the order of events, from left to right; not to scale';
+const HINT = 'events are ordered from left to right; not to scale';
 
-/** The `<svg>` element for a page that has the style; undefined: there is no cycle to draw. */
+/** Returns an `<svg>` element for a page that includes the chart styles, or undefined if there is no cycle to draw. */
 export function cycleFigure(anomaly: Anomaly): string | undefined {
   const shown = shownCycle(anomaly);
   if (shown === undefined) return undefined;
@@ -28,14 +27,14 @@ export function cycleFigure(anomaly: Anomaly): string | undefined {
   ].join('\n');
 }
 
-/** Smallest width at which the text can be read. On a narrower page the drawing is scrolled sideways. */
+/** Returns the smallest width at which the text is legible. A narrower page scrolls the diagram horizontally. */
 function leastWidth(width: number): number {
   return Math.round(Math.max(Math.min(width, 720), LEGIBLE * width));
 }
 
 const LEGIBLE = 0.75;
 
-/** The text of an SVG file, with a title; for light and dark pages. */
+/** Returns a standalone SVG file with a title, for light and dark themes. */
 export function cycleFile(anomaly: Anomaly): string | undefined {
   const shown = shownCycle(anomaly);
   if (shown === undefined) return undefined;

@@ -1,10 +1,10 @@
-/** Arrows of cycles: none runs through a box, none without a place, labels stand apart. */
+/** Tests the routing of arrows in cycle diagrams. */
 import { expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
 import { layOut } from './cycle-layout.ts';
 import type { Arrow, Box } from './shown-cycle.ts';
 
-/** Transactions of a few processes, one after the other in each. */
+/** Generates transactions on a few processes, sequential within each process. */
 function boxesOf(seed: number): Box[] {
   const r = random(`layout/${seed}`);
   const rows = 1 + r.below(6);
@@ -19,7 +19,7 @@ function boxesOf(seed: number): Box[] {
   });
 }
 
-test('no arrow runs through a box that is not its own, whatever the cycle', () => {
+test('never routes an arrow through an unrelated box', () => {
   let around = 0;
   for (let seed = 0; seed < 60; seed++) {
     const boxes = boxesOf(seed);

@@ -1,4 +1,4 @@
-/** The places of the boxes and arrows of a cycle. */
+/** Lays out the boxes and arrows of a cycle diagram. */
 import { within } from '../../base/within.ts';
 import { type Point, type Way, along, cornered, curved } from './cycle-route.ts';
 import { LETTER } from './frame.ts';
@@ -14,9 +14,9 @@ export interface Placed {
 
 export interface DrawnArrow extends Arrow {
   readonly path: string;
-  /** Corners of its head. */
+  /** The corners of the arrowhead. */
   readonly head: string;
-  /** Middle of its label, and how wide it is. */
+  /** The centre and width of the label. */
   readonly at: Point;
   readonly labelWidth: number;
 }
@@ -32,15 +32,15 @@ export interface Layout {
 const LEFT = 118;
 const RIGHT = 24;
 const TOP = 22;
-/** Distances between two events, two boxes of one row, two rows. */
+/** The spacing between events, between boxes in a row, and between rows. */
 const STEP = 26;
 const BESIDE = 112;
 const BETWEEN_ROWS = 74;
 const LINE = 16;
-/** Longer lines are cut. */
+/** Longer lines are truncated. */
 const LETTERS_MAX = 46;
 
-/** Rows in the order in which their first boxes begin. */
+/** Computes the layout. Rows are ordered by the start of their first box. */
 export function layOut({ boxes, arrows }: ShownCycle): Layout {
   const names = [...new Set([...boxes].toSorted((a, b) => a.from - b.from).map(({ row }) => row))];
   const across = columns(boxes);
@@ -84,7 +84,7 @@ function widthOf({ name, lines, from }: Box): number {
   return Math.max(70, (LETTER + 0.8) * letters + 18);
 }
 
-/** Left edge and width of each box. Events keep their order, and are far enough apart for the text in the boxes. */
+/** Returns each box's left edge and width. Events keep their order and are spaced so that the text fits. */
 function columns(boxes: readonly Box[]): (readonly [x: number, width: number])[] {
   const events = boxes
     .flatMap(({ from, to }, i) => [
@@ -112,7 +112,7 @@ function columns(boxes: readonly Box[]): (readonly [x: number, width: number])[]
 
 type Side = 'top' | 'bottom';
 
-/** True: both boxes are in one row, but not next to each other. */
+/** Returns whether two boxes are in the same row but not adjacent. */
 function isArc(placed: readonly Placed[], from: number, to: number): boolean {
   const [a, b] = [placed[from] as Placed, placed[to] as Placed];
   return a.y === b.y && !isNext(placed, a, b);
@@ -126,15 +126,15 @@ function isNext(placed: readonly Placed[], a: Placed, b: Placed): boolean {
   );
 }
 
-/** Distance of an arrow that goes around boxes from boxes, rows and other such arrows. */
+/** The clearance between a routed arrow and boxes, rows or other routed arrows. */
 const CLEAR = 14;
 
 class Arrows {
   readonly #placed: readonly Placed[];
   readonly #rows: Layout['rows'];
-  /** Vertical parts of arrows that go around boxes. */
+  /** The vertical segments of the arrows that are routed around boxes. */
   readonly #uprights: { readonly x: number; readonly top: number; readonly bottom: number }[] = [];
-  /** Number of arrows that run beside a row, by the row and its side. */
+  /** The number of arrows that run along each side of each row. */
   readonly #alongside = new Map<string, number>();
   /** The arrows that touch each side of a box. */
   readonly #ends = new Map<string, { arrow: number; other: number }[]>();
@@ -204,7 +204,7 @@ class Arrows {
       : this.#around([x1, y1], [x2, y2], [a, b, out, into], labelWidth);
   }
 
-  /** True: the curve stays clear of all boxes but its own two. */
+  /** Returns whether a curve avoids all boxes except its two endpoints. */
   #isFree(curve: readonly [Point, Point, Point, Point], a: Placed, b: Placed): boolean {
     const points = Array.from({ length: 24 }, (_, i) => along(curve, (i + 1) / 25));
     return this.#placed.every(
@@ -221,7 +221,7 @@ class Arrows {
     );
   }
 
-  /** A way around the boxes: beside the rows of both ends, and vertically between them. */
+  /** Routes an arrow around the boxes: along the rows of both endpoints, and vertically between them. */
   #around(
     [x1, y1]: Point,
     [x2, y2]: Point,
@@ -242,7 +242,7 @@ class Arrows {
     ]);
   }
 
-  /** The x of a vertical part that has room between these heights, with the shortest way to both ends. */
+  /** Returns the x coordinate of a free vertical segment between two heights that minimizes the detour. */
   #upright(ends: readonly number[], top: number, bottom: number, labelWidth: number): number {
     const away = CLEAR + labelWidth / 2;
     const boxes = this.#placed.filter(({ y, height }) => y < bottom && y + height > top);
@@ -257,12 +257,12 @@ class Arrows {
       ...boxes.flatMap((box) => [box.x - away, box.x + box.width + away]),
       ...others.flatMap((other) => [other.x - labelWidth - 6, other.x + labelWidth + 6]),
     ];
-    // To the right of all boxes there is always room.
+    // There is always space to the right of all boxes.
     const farthest = Math.max(...places);
     return places.filter(isFree).toSorted((a, b) => detour(a) - detour(b))[0] ?? farthest;
   }
 
-  /** The height at which the next arrow runs beside the row of a box. */
+  /** Returns the y coordinate at which the next arrow runs along a box's row. */
   #besideRow({ box: { row } }: Placed, side: Side): number {
     const { y, height } = this.#rows.find(({ name }) => name === row) as Layout['rows'][number];
     const count = this.#alongside.get(`${side} ${row}`) ?? 0;
@@ -271,7 +271,10 @@ class Arrows {
     return side === 'top' ? y - away : y + height + away;
   }
 
-  /** Where an arrow meets a box. Those on one side are spread over it, in the order of their other ends. */
+  /**
+   * Returns the x coordinate at which an arrow meets a box. Arrows on one side are spread out in the order of their
+   * other ends.
+   */
   #anchor(box: number, side: Side, arrow: number): number {
     const { x, width } = this.#placed[box] as Placed;
     const ends = (this.#ends.get(`${box} ${side}`) ?? []).toSorted(
@@ -281,7 +284,7 @@ class Arrows {
     return x + (width * (place + 1)) / (ends.length + 1);
   }
 
-  /** The first of these places where no other label stands. */
+  /** Returns the first candidate position that does not overlap another label. */
   #labelPlace(places: readonly Point[], width: number): Point {
     const free = ([x, y]: Point): boolean =>
       this.#labels.every(

@@ -1,21 +1,21 @@
-/** Draws an arrow: a curve, or straight lines with round corners, and its head. */
+/** Builds the geometry of an arrow: a curve or a polyline with rounded corners, and its head. */
 import { round } from './frame.ts';
 
 export type Point = readonly [x: number, y: number];
 
 export interface Way {
-  /** The line, up to the head. */
+  /** The path up to the arrowhead. */
   readonly path: string;
-  /** Corners of the head. */
+  /** The corners of the arrowhead. */
   readonly head: string;
-  /** Places for its label, the best first. */
+  /** The candidate label positions, best first. */
   readonly labels: readonly Point[];
 }
 
 const HEAD = 9;
 const CORNER = 12;
 
-/** A cubic Bézier curve: two ends, and two control points between them. */
+/** Builds a route from a cubic Bézier curve. */
 export function curved(curve: readonly [Point, Point, Point, Point]): Way {
   const [p, q, r, s] = curve;
   const [back, head] = headAt(r, s);
@@ -26,7 +26,7 @@ export function curved(curve: readonly [Point, Point, Point, Point]): Way {
   };
 }
 
-/** Straight lines from corner to corner. Labels stand on the longest vertical one. */
+/** Builds a route from a polyline. Labels are placed on its longest vertical segment. */
 export function cornered(points: readonly Point[]): Way {
   const last = points.length - 1;
   const [back, head] = headAt(points[last - 1] as Point, points[last] as Point);
@@ -55,14 +55,14 @@ function longestUpright(points: readonly Point[]): readonly [Point, Point] {
   return [points[first] as Point, points[first + 1] as Point];
 }
 
-/** A point near the corner on the way to `other`, at most half-way. */
+/** Returns a point near `corner` in the direction of `other`, at most halfway to it. */
 function towards(corner: Point, other: Point): Point {
   const length = Math.hypot(other[0] - corner[0], other[1] - corner[1]) || 1;
   const part = Math.min(CORNER, length / 2) / length;
   return [corner[0] + part * (other[0] - corner[0]), corner[1] + part * (other[1] - corner[1])];
 }
 
-/** The point where the line ends, and the head, which points in the direction from `from` to `tip`. */
+/** Returns the end of the line and an arrowhead that points from `from` to `tip`. */
 function headAt(from: Point, tip: Point): readonly [back: Point, head: string] {
   const length = Math.hypot(tip[0] - from[0], tip[1] - from[1]) || 1;
   const [dx, dy] = [(tip[0] - from[0]) / length, (tip[1] - from[1]) / length];
@@ -74,7 +74,7 @@ function headAt(from: Point, tip: Point): readonly [back: Point, head: string] {
   return [back, [tip, corner(1), corner(-1)].map(text).join(' ')];
 }
 
-/** The point of a cubic Bézier curve at `t`, from 0 to 1. */
+/** Evaluates a cubic Bézier curve at `t`, from 0 to 1. */
 export function along([p, q, r, s]: readonly [Point, Point, Point, Point], t: number): Point {
   const u = 1 - t;
   const of = (axis: 0 | 1): number =>

@@ -1,4 +1,4 @@
-/** Draws faults: as bars with names below a plot, and as bands behind it. */
+/** Draws faults as labelled bars below a plot and as bands behind it. */
 import { count, duration } from '../../base/figures.ts';
 import { cut } from '../../base/cut.ts';
 import { xmlText } from '../../base/xml-text.ts';
@@ -7,13 +7,13 @@ import type { Frame } from './frame.ts';
 import { lanesOf } from './lanes.ts';
 import type { FaultSpan, RunSeries } from './run-series.ts';
 
-/** A fault where it is drawn. */
+/** A fault with its position in the chart. */
 export interface Bar {
   readonly kind: string;
   readonly text: string;
-  /** The text with its times and its effect, for a tooltip. */
+  /** The tooltip, which adds the fault's times and effect. */
   readonly title: string;
-  /** True: it had no effect. */
+  /** Whether the fault had no effect. */
   readonly missed: boolean;
   readonly fromX: number;
   readonly toX: number;
@@ -22,7 +22,7 @@ export interface Bar {
 
 const MOST_LETTERS = 34;
 
-/** The faults that began before the end, each in a lane in which its name fits. */
+/** Lays out the faults that began before the end, each in a lane where its label fits. */
 export function faultBars({ faults, endNs }: RunSeries): Bar[] {
   const x = timeScale({ endNs });
   const bars = faults
@@ -35,7 +35,7 @@ export function faultBars({ faults, endNs }: RunSeries): Bar[] {
     });
   const extents = bars.map(({ text, fromX, toX }) => {
     const width = shown(text).length * LETTER;
-    // A name that would leave the drawing at the right is moved to the left.
+    // A label that would overflow the right edge is shifted left.
     const from = Math.min(fromX, WIDTH - RIGHT - width);
     return { from, to: Math.max(toX, from + width) };
   });
@@ -43,10 +43,10 @@ export function faultBars({ faults, endNs }: RunSeries): Bar[] {
   return bars.map((bar, i) => ({ ...bar, lane: lanes[i] as number }));
 }
 
-/** `kill one {n2}, 1.20 s from 3.400 s: killed 1`. */
+/** Formats a tooltip such as `kill one {n2}, 1.20 s from 3.400 s: killed 1`. */
 function titleOf({ text, bitten, counters = {}, fromNs, toNs }: FaultSpan): string {
   const did = Object.entries(counters).map(([name, n]) => `${name} ${count(n)}`);
-  const bite = bitten === false ? ': it did not bite' : did.length > 0 ? `: ${did.join(', ')}` : '';
+  const bite = bitten === false ? ': had no effect' : did.length > 0 ? `: ${did.join(', ')}` : '';
   return `${text}, ${duration((toNs - fromNs) / 1e6)} from ${(fromNs / 1e9).toFixed(3)} s${bite}`;
 }
 
@@ -54,7 +54,7 @@ function shown(text: string): string {
   return cut(text, MOST_LETTERS);
 }
 
-/** Bands behind a plot, so that a dip stands above its cause. */
+/** Draws bands behind a plot, so that a dip lines up with its cause. */
 export function faultBands(bars: readonly Bar[], top: number, height = TOTAL_HEIGHT): string[] {
   return bars.map(
     ({ kind, fromX, toX }) =>
@@ -62,7 +62,7 @@ export function faultBands(bars: readonly Bar[], top: number, height = TOTAL_HEI
   );
 }
 
-/** The bar of a fault under its name. */
+/** Draws a fault's bar below its label. */
 export function faultBar(
   { kind, text, title, missed, fromX, toX, lane }: Bar,
   { lanesTop }: Frame,

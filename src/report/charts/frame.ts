@@ -1,47 +1,47 @@
-/** The layout of a drawing over the time of a run, and the scale of its numbers. */
+/** The layout and scales of a chart over the duration of a run. */
 import type { RunSeries } from './run-series.ts';
 import { COLORED_KINDS } from './style.ts';
 
-/** Width of the drawing, and of the time axis in it, in its units. */
+/** The width of the chart, its margins and its plot area, in SVG units. */
 export const WIDTH = 960;
 export const LEFT = 68;
 export const RIGHT = 20;
 export const PLOT = WIDTH - LEFT - RIGHT;
-/** Height of the large plot, of a lane of faults, of the row of a node. */
+/** The heights of the main plot, a fault lane and a node row. */
 export const TOTAL_HEIGHT = 170;
 export const LANE = 19;
 export const ROW = 34;
-/** Mean width of a letter. */
+/** The mean width of a character. */
 export const LETTER = 5.9;
 
-/** The places of the parts of a drawing. */
+/** The positions of a chart's parts. */
 export interface Frame {
   readonly series: RunSeries;
   x(ns: number): number;
   readonly top: number;
-  /** Below the large plot: lanes of faults, then rows of nodes, then the time axis. */
+  /** The y coordinates below the main plot of the fault lanes, the node rows and the time axis. */
   readonly lanesTop: number;
   readonly rowsTop: number;
   readonly bottom: number;
 }
 
-/** The time axis of a run. */
+/** Returns the scale of a run's time axis. */
 export function timeScale({ endNs }: Pick<RunSeries, 'endNs'>): (ns: number) => number {
   return (ns) => LEFT + (PLOT * Math.min(ns, endNs)) / endNs;
 }
 
-/** The unit of the time axis: seconds, or less for a short run. */
+/** Returns the unit of the time axis: seconds, or a smaller unit for a short run. */
 export function timeUnit({ endNs }: Pick<RunSeries, 'endNs'>): { name: string; ns: number } {
   if (endNs >= 1e9) return { name: 'seconds', ns: 1e9 };
   return endNs >= 1e6 ? { name: 'milliseconds', ns: 1e6 } : { name: 'microseconds', ns: 1e3 };
 }
 
-/** CSS class of a fault. Only known kinds have a colour of their own. */
+/** Returns the CSS class of a fault. Only known kinds have their own colour. */
 export function classOf(kind: string): string {
   return COLORED_KINDS.includes(kind) ? kind : 'other';
 }
 
-/** Rounds to a tenth of a unit, which is exact enough for a drawing. */
+/** Rounds to one decimal place, which is precise enough for SVG coordinates. */
 export function round(x: number): number {
   return Math.round(x * 10) / 10;
 }

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { lanesOf } from './lanes.ts';
 
-test('no two in a lane touch, and there are no more lanes than lie above one place', () => {
+test('never overlaps items in a lane and uses the minimum number of lanes', () => {
   const extent = fc.record({ from: fc.nat(500), width: fc.integer({ min: 1, max: 90 }) });
   fc.assert(
     fc.property(fc.array(extent, { maxLength: 40 }), (drawn) => {

@@ -1,12 +1,12 @@
-/** Distributes bars over as few lanes as possible, so that none overlap. */
+/** Assigns bars to as few lanes as possible without overlaps. */
 
-/** An extent on the time axis of a drawing, in its units. */
+/** A range on a chart's time axis, in SVG units. */
 export interface Extent {
   readonly from: number;
   readonly to: number;
 }
 
-/** The lane of each item, from 0: the first one that is free. The items are in the order of `from`. */
+/** Assigns each item to the first free lane, numbered from 0. The items must be sorted by `from`. */
 export function lanesOf(items: readonly Extent[], gap: number): number[] {
   const ends: number[] = [];
   return items.map(({ from, to }) => {

@@ -1,6 +1,6 @@
 /**
- * A chart of points and lines in SVG: over the time of a test, or over something that was varied. An element for a page
- * that has the style, or a file of its own. Pure.
+ * Draws an SVG chart of points and lines, inline or as a standalone file. The x axis is the time of a test or a varied
+ * parameter.
  */
 import { duration } from '../../base/figures.ts';
 import { xmlText } from '../../base/xml-text.ts';
@@ -12,39 +12,39 @@ import { STYLE } from './style.ts';
 export interface Point {
   readonly x: number;
   readonly y: number;
-  /** Ends of the spread. */
+  /** The ends of the error bar. */
   readonly least?: number;
   readonly most?: number;
 }
 
 export interface Series {
   readonly name: string;
-  /** A colour of the style: `line`, `partition`. */
+  /** The name of a colour in the chart styles, such as `line` or `partition`. */
   readonly color: string;
-  /** Number of the shape of its points, from 0; undefined: only the line is drawn. */
+  /** The index of the marker shape. If it is undefined, only the line is drawn. */
   readonly shape?: number;
-  /** Its points are joined; `dashed`: they were not measured here. */
+  /** How to join the points. `dashed` marks data that was not measured locally. */
   readonly line?: 'plain' | 'dashed';
   readonly points: readonly Point[];
 }
 
 export interface Chart {
   readonly title: string;
-  /** Names of the axes. */
+  /** The axis labels. */
   readonly x: string;
   readonly y: string;
   readonly series: readonly Series[];
-  /** Faults, from and to values of x. */
+  /** The faults, as ranges of x. */
   readonly faults?: readonly Band[];
-  /** End of the x axis; `steps`: it has the values of the points, equally far apart. Default: a round number. */
+  /** The end of the x axis, by default a round number. `steps` spaces the points' x values evenly. */
   readonly end?: number | 'steps';
-  /** True: the y axis is logarithmic, in milliseconds; else it has numbers from 0. */
+  /** Whether the y axis is logarithmic and in ms. Otherwise it is linear from 0. */
   readonly latencies?: true;
   readonly width?: number;
 }
 
 export interface Band {
-  /** Decides the colour. */
+  /** The fault kind, which determines the colour. */
   readonly kind: string;
   readonly name: string;
   readonly from: number;
@@ -55,17 +55,17 @@ const TOP = 62;
 const HEIGHT = 260;
 const BASE = TOP + HEIGHT;
 const KEY_ROW = 18;
-/** Fewer points are drawn larger. */
+/** Charts with fewer points than this get larger markers. */
 const MANY = 100;
 
-/** For series that have no colour of their own. */
+/** The palette for series that have no colour of their own. */
 const COLORS = ['line', 'loss', 'messages', 'partition', 'clock', 'pause', 'link', 'disk'];
 
 export function colorOf(i: number): string {
   return COLORS[i % COLORS.length] as string;
 }
 
-/** Shapes of points, so that series can be told apart without colours. */
+/** The marker shapes, which distinguish series without relying on colour. */
 const SHAPES = [
   'm-2 0h4m-2 -2v4',
   'm-2 -2l4 4m0 -4l-4 4',
@@ -80,12 +80,12 @@ const LINE = 'm-7 0h14';
 export const CHART_STYLE =
   '.mark,.way{fill:none;stroke-width:1.2;stroke-linecap:round}.spread{opacity:.6}.way{opacity:.55}.dashed{stroke-dasharray:5 4}.few .mark,.few .way{stroke-width:1.8;opacity:1}';
 
-/** The text of an SVG file, for light and dark pages. */
+/** Returns a standalone SVG file, for light and dark themes. */
 export function chartFile(of: Chart): string {
   return chart(of, `<style>${STYLE}\n${CHART_STYLE}</style>`);
 }
 
-/** An `<svg>` element. */
+/** Returns an `<svg>` element. */
 export function chart(of: Chart, style = ''): string {
   const { title, series, faults = [], width = WIDTH } = of;
   const right = width - RIGHT;
@@ -104,7 +104,7 @@ export function chart(of: Chart, style = ''): string {
     ...columns.flatMap(([at, text]) => timeLine(at, text, TOP, BASE)),
     `<text class="label" transform="translate(16 ${TOP + HEIGHT / 2}) rotate(-90)" text-anchor="middle">${xmlText(of.y)}</text>`,
     `<text class="label" x="${(LEFT + right) / 2}" y="${BASE + 34}" text-anchor="middle">${xmlText(of.x)}</text>`,
-    // The series with the fewest points is drawn last, on top; of equal ones the first.
+    // Series with fewer points are drawn later, on top. Ties favour the earlier series.
     ...series
       .toReversed()
       .toSorted((a, b) => b.points.length - a.points.length)
@@ -122,7 +122,7 @@ export function chart(of: Chart, style = ''): string {
   ].join('\n');
 }
 
-/** Where a value is in the drawing, and the values that are marked on its axis. */
+/** A function from values to coordinates, and the ticks of its axis. */
 type Scale = readonly [
   place: (value: number) => number,
   marks: readonly (readonly [at: number, text: string])[],
@@ -149,7 +149,7 @@ function countScale(series: readonly Series[]): Scale {
   return [y, ticks(most, 5).map((value) => [y(value), short(value)])];
 }
 
-/** Powers of ten around all values. */
+/** Returns a logarithmic scale between the powers of ten that enclose all values. */
 function latencyScale(series: readonly Series[]): Scale {
   const [least, most] = extentOf(series);
   const from = Math.max(-2, Math.floor(Math.log10(Math.min(least, 1000))));
@@ -163,7 +163,7 @@ function latencyScale(series: readonly Series[]): Scale {
   return [y, [...values.flat(), 10 ** to].map((ms) => [y(ms), duration(ms)])];
 }
 
-/** The lowest and the highest value, spreads included. */
+/** Returns the lowest and highest values, including error bars. */
 function extentOf(series: readonly Series[]): readonly [least: number, most: number] {
   let extent: readonly [number, number] = [Infinity, 0];
   for (const { points } of series)
@@ -182,7 +182,7 @@ function band({ kind, name, from, to }: Band, x: Scale[0]): string[] {
   ];
 }
 
-/** The mark of a point, or a piece of the line that has none. */
+/** Returns a series' marker, or a line segment if it has none. */
 function shapeOf({ shape }: Series, large: boolean): string {
   if (shape === undefined) return LINE;
   const path = SHAPES[shape % SHAPES.length] as string;
@@ -193,7 +193,7 @@ function stroke({ color }: Series, kind: string, path: string): string {
   return `<path class="${kind}" style="stroke:var(--${color})" d="${path}"/>`;
 }
 
-/** Points that would cover each other are drawn once. */
+/** Draws a series. Points that would coincide are drawn once. */
 function drawn(series: Series, x: Scale[0], y: Scale[0], mark: string): string[] {
   const { shape, line, points } = series;
   const all = points.map((point) => `${Math.round(x(point.x))} ${Math.round(y(point.y))}`);
@@ -213,7 +213,7 @@ function drawn(series: Series, x: Scale[0], y: Scale[0], mark: string): string[]
   ];
 }
 
-/** Places of the names below the chart, in as many rows as they need. */
+/** Lays out the legend below the chart, in as many rows as necessary. */
 function placed(
   series: readonly Series[],
   right: number,

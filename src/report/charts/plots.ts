@@ -1,4 +1,4 @@
-/** Plots over the time of a run: answers per second in all and for each node, view changes, the time axis. */
+/** Draws the plots of a run over time: total and per-node throughput, view changes and the time axis. */
 import { xmlText } from '../../base/xml-text.ts';
 import { roundUp, short, ticks } from './axis.ts';
 import {
@@ -14,7 +14,7 @@ import {
   timeUnit,
 } from './frame.ts';
 
-/** The time axis: vertical lines through all plots, and numbers below. */
+/** Draws the time axis as vertical grid lines through all plots, with labels below. */
 export function timeGrid({ series, x, top, bottom }: Frame): string[] {
   const unit = timeUnit(series);
   return [
@@ -25,7 +25,7 @@ export function timeGrid({ series, x, top, bottom }: Frame): string[] {
   ];
 }
 
-/** A vertical line through plots, with its time below. */
+/** Draws a vertical grid line with its time below. */
 export function timeLine(x: number, text: string, top: number, bottom: number): string[] {
   return [
     `<line class="grid" x1="${round(x)}" y1="${top}" x2="${round(x)}" y2="${bottom}"/>`,
@@ -33,7 +33,7 @@ export function timeLine(x: number, text: string, top: number, bottom: number): 
   ];
 }
 
-/** A horizontal line through a plot, with its value at the left. */
+/** Draws a horizontal grid line with its value on the left. */
 export function levelLine(y: number, text: string, right = WIDTH - RIGHT): string[] {
   return [
     `<line class="grid" x1="${LEFT}" y1="${round(y)}" x2="${right}" y2="${round(y)}"/>`,
@@ -41,7 +41,7 @@ export function levelLine(y: number, text: string, right = WIDTH - RIGHT): strin
   ];
 }
 
-/** The large plot: answers per second of all nodes. */
+/** Draws the main plot, the total throughput of all nodes. */
 export function totalPlot(frame: Frame): string[] {
   const { series, top } = frame;
   const most = roundUp(Math.max(...series.total));
@@ -55,13 +55,13 @@ export function totalPlot(frame: Frame): string[] {
   ];
 }
 
-/** A row for each node: its answers per second, and when it did not serve. */
+/** Draws a row for each node, with its throughput and its outages. */
 export function nodeRows(frame: Frame): string[] {
   const { series, rowsTop } = frame;
   if (series.nodes.length === 0) return [];
   const most = roundUp(Math.max(...[...series.byNode.values()].map((row) => Math.max(...row))));
   return [
-    `<text class="label" x="${LEFT}" y="${rowsTop - 8}">per node, 0 to ${short(most)} operations per second; shaded: it does not serve</text>`,
+    `<text class="label" x="${LEFT}" y="${rowsTop - 8}">per node, 0 to ${short(most)} operations per second; shaded while not serving</text>`,
     ...series.nodes.flatMap((node, i) => {
       const base = rowsTop + (i + 1) * ROW - 4;
       const y = (rate: number): number => base - ((ROW - 8) * rate) / most;
@@ -94,7 +94,7 @@ function outagesIn(node: string, { series, x }: Frame, base: number): string[] {
     });
 }
 
-/** View changes. A number is left out where it would cover another. */
+/** Draws the view changes. A number is omitted if it would overlap another. */
 export function viewMarks({ series, x, top, bottom }: Frame): string[] {
   const [, ...changes] = series.views;
   let free = LEFT;
@@ -117,7 +117,7 @@ export function viewMarks({ series, x, top, bottom }: Frame): string[] {
       ];
 }
 
-/** A line of steps: the rate is the same throughout each step. */
+/** Returns the path of a step line. */
 export function lineOf(
   rates: readonly number[],
   frame: Frame,
@@ -128,14 +128,14 @@ export function lineOf(
       const height = round(y(rate));
       const from = round(frame.x(i * frame.series.stepNs));
       const to = round(frame.x((i + 1) * frame.series.stepNs));
-      // Equal neighbours are drawn as one step.
+      // Consecutive equal values are drawn as one step.
       if (i > 0 && rate === rates[i - 1]) return rate === rates[i + 1] ? [] : [`H${to}`];
       return [i === 0 ? `M${from} ${height}` : `V${height}`, `H${to}`];
     })
     .join('');
 }
 
-/** The area below that line. */
+/** Returns the path of the area below a step line. */
 export function areaOf(
   rates: readonly number[],
   frame: Frame,

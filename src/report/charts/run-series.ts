@@ -1,6 +1,6 @@
 /**
- * The data for drawings of a run, from `history.jsonl` and `events.jsonl`: answers per second in all and for each node,
- * faults, views, and when nodes did not serve.
+ * Extracts the chart data of a run from `history.jsonl` and `events.jsonl`: total and per-node throughput, faults,
+ * views and outages.
  */
 import type { NodeName } from '../../base/operation.ts';
 import type { Link } from '../../harness/nemesis/fault.ts';
@@ -13,11 +13,11 @@ export type Sample = Readonly<Record<string, unknown>>;
 
 export interface RunSeries {
   readonly nodes: readonly NodeName[];
-  /** End of the drawing: the clients had done their work, and everything was healed. */
+  /** The end of the chart, when the workload had finished and all faults were healed. */
   readonly endNs: number;
-  /** Width of a step. */
+  /** The length of an interval. */
   readonly stepNs: number;
-  /** Answered operations per second, by step. */
+  /** The completed operations per second in each interval. */
   readonly total: readonly number[];
   readonly byNode: ReadonlyMap<NodeName, readonly number[]>;
   readonly faults: readonly FaultSpan[];
@@ -28,23 +28,23 @@ export interface RunSeries {
 export interface FaultSpan {
   readonly id: number;
   readonly kind: string;
-  /** In words: `kill one {n3}`. */
+  /** A description such as `kill one {n3}`. */
   readonly text: string;
   readonly fromNs: number;
   readonly toNs: number;
-  /** Counts of what it did; undefined: it never ended. */
+  /** The counters of the fault's effects, or undefined if it never ended. */
   readonly counters: Readonly<Record<string, number>> | undefined;
-  /** True: it had an effect; undefined: the history does not tell. */
+  /** Whether the fault took effect, or undefined if the history does not record that. */
   readonly bitten: boolean | undefined;
 }
 
-/** The time at which a first node said that it is in a view. */
+/** The time at which a view was first reported by any node. */
 export interface ViewChange {
   readonly atNs: number;
   readonly epoch: number;
 }
 
-/** A time in which a node said that it does not serve, or did not answer. */
+/** A period in which a node reported that it was not serving, or did not respond. */
 export interface Outage {
   readonly node: NodeName;
   readonly state: string;
@@ -53,11 +53,11 @@ export interface Outage {
 }
 
 const STEP_NS = 100e6;
-/** The most steps that can be drawn, and the fewest, for short runs. */
+/** The maximum number of intervals, and the number to aim for in a short run. */
 const MOST_STEPS = 900;
 const LEAST_STEPS = 30;
 
-/** Pure. `samples` in order of time. */
+/** Builds the chart data. `samples` must be sorted by time. */
 export function runSeries(
   history: Pick<History, 'header' | 'events' | 'nemesis'>,
   samples: readonly Sample[],
@@ -90,7 +90,10 @@ export function runSeries(
   };
 }
 
-/** Width of a step: 0.1 s or a multiple of it; in short runs a round value with a few answers in each step. */
+/**
+ * Chooses the interval length: a multiple of 0.1 s, or for a short run a round value that gives each interval a few
+ * responses.
+ */
 function stepOf(endNs: number, answers: number): number {
   if (endNs >= LEAST_STEPS * STEP_NS) return STEP_NS * Math.ceil(endNs / STEP_NS / MOST_STEPS);
   const steps = Math.min(LEAST_STEPS, Math.max(4, answers / 8));
@@ -138,7 +141,7 @@ function faultSpans(
   });
 }
 
-/** The time at which a fault was told to end. What follows is the recovery. */
+/** Returns the time at which a fault was asked to stop, which is when recovery begins. */
 function toldToEnd(stop: NemesisEvent | undefined): number | undefined {
   const ended = stop?.value['endedNs'];
   return typeof ended === 'number' ? ended : stop?.time;
@@ -164,7 +167,7 @@ function viewChanges(samples: readonly Sample[], endNs: number): ViewChange[] {
     const { type, epoch } = sample;
     const atNs = timeOf(sample) ?? 0;
     if (type !== 'view' || typeof epoch !== 'number' || seen.has(epoch) || atNs > endNs) return [];
-    // Epoch 0: the node has not been told of any view yet.
+    // Epoch 0 means that the node has not learned of a view yet.
     if (epoch === 0) return [];
     seen.add(epoch);
     return [{ atNs, epoch }];
@@ -173,7 +176,7 @@ function viewChanges(samples: readonly Sample[], endNs: number): ViewChange[] {
 
 function outagesOf(node: NodeName, samples: readonly Sample[], endNs: number): Outage[] {
   const states = samples.filter((sample) => sample['type'] === 'state' && sample['node'] === node);
-  // A system that never says it serves may still serve.
+  // Some systems never report the `serving` state even though they serve requests.
   if (!states.some(({ state }) => state === 'serving')) return [];
   return states.flatMap((sample, i) => {
     const fromNs = timeOf(sample) ?? 0;

@@ -1,4 +1,4 @@
-/** A short run for tests of its picture: n2 is killed after 1 s and comes back in view 3. */
+/** A short run for chart tests, in which n2 is killed after 1 s and rejoins in view 3. */
 import type { HistoryEvent, NemesisEvent } from '../../history/event.ts';
 import type { FigureInput } from './throughput-figure.ts';
 
@@ -23,7 +23,7 @@ function nemesis(f: string, ms: number, more: Record<string, unknown> = {}): Nem
   return { index: 0, process: 'nemesis', type: 'info', f, value, time: ms * MS };
 }
 
-/** Each node answers every 10 ms; n2 does not between 1 and 2 s. */
+/** Builds the run. Each node responds every 10 ms, except n2 between 1 and 2 s. */
 export function figureInput(): FigureInput {
   const events: HistoryEvent[] = [];
   for (let ms = 5; ms < 3000; ms += 10) {

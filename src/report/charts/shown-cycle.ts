@@ -1,6 +1,6 @@
 /**
- * What to draw of an anomaly of transactions, from its evidence: boxes (its transactions, or versions of a key), and
- * arrows between them.
+ * Converts the evidence of a transactional anomaly into boxes (transactions, or versions of a key) and the arrows
+ * between them.
  */
 import type { ShownStep, StepKind } from '../../checkers/elle/steps.ts';
 import type { ShownTxn } from '../../checkers/elle/txn-text.ts';
@@ -12,24 +12,24 @@ export type ArrowKind = StepKind | 'version';
 
 export interface Box {
   readonly name: string;
-  /** What it did, a line each. */
+  /** The micro-operations, one per line. */
   readonly lines: readonly string[];
-  /** Name of its row: its process. */
+  /** The row's label, which names the process. */
   readonly row: string;
-  /** Event numbers; null: it never ended. */
+  /** The indices of the invocation and the completion. `to` is null if the transaction never completed. */
   readonly from: number;
   readonly to: number | null;
   readonly fate: 'ok' | 'fail' | 'info';
 }
 
-/** `from` and `to` are places in the list of boxes. */
+/** An edge between two boxes, which are identified by index. */
 export interface Arrow {
   readonly from: number;
   readonly to: number;
   readonly kind: ArrowKind;
-  /** What stands beside it: `rw 3`. */
+  /** The label, such as `rw 3`. */
   readonly label: string;
-  /** A sentence that says why the edge holds. */
+  /** A sentence that explains the edge. */
   readonly why: string;
 }
 
@@ -38,7 +38,7 @@ export interface ShownCycle {
   readonly arrows: readonly Arrow[];
 }
 
-/** Undefined: the anomaly is not one of transactions, or comes from a document of an older version. */
+/** Builds the diagram. Returns undefined if the anomaly is not transactional or comes from an older result format. */
 export function shownCycle({ type, key, why, detail }: Anomaly): ShownCycle | undefined {
   const versions = detail?.['versions'] as readonly VersionStep[] | undefined;
   if (versions !== undefined) return versionCycle(versions, key);
@@ -68,7 +68,7 @@ function boxOf({ name, micros, process, event, completed, end }: ShownTxn): Box 
   return { name, lines: micros, row: `process ${process}`, from: event, to: completed, fate: end };
 }
 
-/** For anomalies that are no cycles: the edge from the first transaction to the last, and the one back. */
+/** For anomalies that are not cycles, the edges from the first transaction to the last and back. */
 const BETWEEN: Readonly<Record<string, readonly [there: ArrowKind, back?: ArrowKind]>> = {
   G1a: ['wr'],
   G1b: ['wr'],
@@ -90,7 +90,7 @@ function between(
   return arrows;
 }
 
-/** A cycle of versions of a key: a box for each, side by side. */
+/** Builds the diagram of a cycle among a key's versions, with one box per version. */
 function versionCycle(steps: readonly VersionStep[], key: number | string | undefined): ShownCycle {
   return {
     boxes: steps.map(({ from }, i) => ({

@@ -1,4 +1,4 @@
-/** Colours and type of the drawings, for light and dark pages. Kinds of faults are named beside their colour. */
+/** The colours and fonts of the charts, for light and dark themes. Faults are always labelled as well as coloured. */
 
 const KINDS: Readonly<Record<string, readonly [light: string, dark: string]>> = {
   partition: ['#c92a4b', '#ff8fa3'],
@@ -16,7 +16,7 @@ const KINDS: Readonly<Record<string, readonly [light: string, dark: string]>> = 
 
 export const COLORED_KINDS: readonly string[] = Object.keys(KINDS);
 
-/** Colours of the edges between transactions: each names one of the colours above or below. */
+/** The colour of each type of edge, as the name of another colour in this file. */
 const EDGES: Readonly<Record<string, string>> = {
   ww: 'partition',
   wr: 'member',
@@ -54,16 +54,16 @@ function variables(colors: Readonly<Record<string, string>>, dark: 0 | 1): strin
   return [...own, ...kinds].join(';');
 }
 
-/** Colours as CSS variables, for pages that hold drawings. */
+/** The colours as CSS variables, for pages that contain charts. */
 export const LIGHT_COLORS = variables(LIGHT, 0);
 export const DARK_COLORS = variables(DARK, 1);
 
-/** The text of a `<style>` element. */
+/** The chart style sheet. */
 export const STYLE = [
   `svg{${LIGHT_COLORS};font-family:system-ui,"Segoe UI",Roboto,"DejaVu Sans",sans-serif}`,
   `@media (prefers-color-scheme:dark){svg{${DARK_COLORS}}}`,
   'text{fill:var(--text);font-size:11px}',
-  // Names may stand on lines: an outline keeps them readable.
+  // An outline keeps labels legible where they cross lines.
   '.name,.label,.epoch{paint-order:stroke;stroke:var(--page);stroke-width:3px;stroke-linejoin:round}',
   '.head{font-size:16px;font-weight:600}.sub{font-size:12px;fill:var(--soft)}',
   '.tick,.label,.epoch,.state{fill:var(--soft)}.state{font-style:italic}',
@@ -71,7 +71,7 @@ export const STYLE = [
   '.area{fill:var(--area);opacity:.75}.line{fill:none;stroke:var(--line);stroke-width:1.4}.thin{stroke-width:1}',
   '.out{fill:var(--out)}.view{stroke:var(--view);stroke-width:1;stroke-dasharray:3 3}',
   '.band{opacity:.12}.missed{opacity:.4}',
-  // Transactions and the edges between them; the kind is written beside the colour.
+  // These rules style transactions and their edges, which are labelled as well as coloured.
   '.lane{fill:var(--out);opacity:.28}.txn rect{fill:var(--page);stroke:var(--line);stroke-width:1.4}.txn.fail rect{stroke:var(--partition);stroke-dasharray:2 3}.txn.info rect{stroke-dasharray:6 3}',
   '.who{font-weight:600;font-size:12.5px}.when{fill:var(--soft);font-size:11px}.micro{font-family:ui-monospace,"DejaVu Sans Mono",Consolas,monospace}',
   ...Object.entries(EDGES).map(

@@ -4,7 +4,7 @@ import { throughputFigure } from './throughput-figure.ts';
 
 const figure = throughputFigure(figureInput());
 
-/** Names of elements in order of their begin tags; throws on a tag that does not fit. */
+/** Returns the element names in document order. Throws on a mismatched tag. */
 function elements(xml: string): string[] {
   const open: string[] = [];
   const names: string[] = [];
@@ -21,7 +21,7 @@ function elements(xml: string): string[] {
   return names;
 }
 
-test('is well-formed, the same each time, and says in words what it shows', () => {
+test('is well-formed and deterministic, and has a text description', () => {
   expect(throughputFigure(figureInput())).toBe(figure);
   const names = elements(figure);
   expect(names[0]).toBe('svg');
@@ -33,7 +33,7 @@ test('is well-formed, the same each time, and says in words what it shows', () =
   expect(figure).not.toMatch(/NaN|undefined|Infinity/);
 });
 
-test('shows the fault with its name, the views with their numbers, the outage of the node', () => {
+test("shows the labelled fault, the numbered views and the node's outage", () => {
   const [, x = '', width = ''] =
     /<rect class="bar kill" x="([\d.]+)" y="\d+" width="([\d.]+)"/.exec(figure) ?? [];
   const plot = 960 - 68 - 20;
@@ -48,7 +48,7 @@ test('shows the fault with its name, the views with their numbers, the outage of
   expect(figure).toContain('<title>n2 silent</title>');
 });
 
-test('names of faults that come thick do not cover each other', () => {
+test('keeps the labels of frequent faults from overlapping', () => {
   const input = figureInput();
   const { nemesis } = input.history;
   const many = Array.from({ length: 20 }, (_, i) =>
@@ -69,7 +69,7 @@ test('names of faults that come thick do not cover each other', () => {
       if (a !== b && a.y === b.y) expect(Math.abs(a.x - b.x)).toBeGreaterThan(13 * 5.9);
 });
 
-test('a run in which nothing happened is drawn as that', () => {
+test('draws a run without operations', () => {
   const history = { header: { hermes: 1, nodes: ['n1'] } as const, events: [], nemesis: [] };
   const drawn = throughputFigure({ history, samples: [], subtitle: '' });
   elements(drawn);

@@ -1,7 +1,6 @@
 /**
- * The failure figure of a run: answered operations per second over time, in all and for each node, above bars for the
- * faults, with marks where the view changed. The paper shows the same for one crash. An SVG file that needs no other,
- * for light and dark pages.
+ * Draws a run's throughput over time, in total and per node, with its faults and view changes, like the failure figure
+ * in the Hermes paper. The result is a standalone SVG file for light and dark themes.
  */
 import { count, duration, plural } from '../../base/figures.ts';
 import type { History } from '../../history/event.ts';
@@ -15,16 +14,16 @@ import { STYLE } from './style.ts';
 
 export interface FigureInput {
   readonly history: Pick<History, 'header' | 'events' | 'nemesis'>;
-  /** Lines of `events.jsonl`. */
+  /** The lines of `events.jsonl`. */
   readonly samples: readonly Sample[];
-  /** What was run, in a line: `hermes, 5 nodes, netns · seed 7`. */
+  /** A one-line description of the run, such as `hermes, 5 nodes, netns · seed 7`. */
   readonly subtitle: string;
 }
 
 const TOP = 74;
 const GAP = 26;
 
-/** The text of `throughput.svg`. Pure. */
+/** Returns the contents of a run's `throughput.svg`. */
 export function runFigure({ plan, history, samples }: DrawnRun): string {
   const { system, bugs, nodes, runtime, workload, clients, ops, seed } = plan;
   const subtitle = [
@@ -37,7 +36,7 @@ export function runFigure({ plan, history, samples }: DrawnRun): string {
   return throughputFigure({ history, samples, subtitle });
 }
 
-/** The text of an SVG file. Pure: the same run gives the same bytes. */
+/** Returns a standalone SVG file. The same run always produces the same bytes. */
 export function throughputFigure(input: FigureInput): string {
   const series = runSeries(input.history, input.samples);
   const bars = faultBars(series);
@@ -56,11 +55,11 @@ export function throughputFigure(input: FigureInput): string {
   const height = bottom + 44;
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${height}" width="${WIDTH}" height="${height}" role="img" aria-labelledby="title summary">`,
-    `<title id="title">Throughput while things broke</title>`,
+    `<title id="title">Throughput under faults</title>`,
     `<desc id="summary">${xmlText(summary(series))}</desc>`,
     `<style>${STYLE}</style>`,
     `<rect class="page" width="${WIDTH}" height="${height}"/>`,
-    `<text class="head" x="${LEFT}" y="26">Throughput while things broke</text>`,
+    `<text class="head" x="${LEFT}" y="26">Throughput under faults</text>`,
     `<text class="sub" x="${LEFT}" y="44">${xmlText(input.subtitle)}</text>`,
     ...timeGrid(frame),
     ...faultBands(bars, frame.top),
@@ -73,12 +72,12 @@ export function throughputFigure(input: FigureInput): string {
   ].join('\n');
 }
 
-/** Describes the drawing for those who cannot see it. */
+/** Describes the chart for screen readers. */
 function summary({ total, nodes, faults, views, endNs }: RunSeries): string {
   const mean = total.reduce((sum, rate) => sum + rate, 0) / total.length;
   return [
     `${plural(nodes.length, 'node')}, ${duration(endNs / 1e6)}.`,
-    `${count(Math.round(mean))} operations per second on average, ${count(Math.round(Math.max(...total)))} at most.`,
+    `${count(Math.round(mean))} operations per second on average, ${count(Math.round(Math.max(...total)))} at peak.`,
     views.length > 1 ? `${plural(views.length - 1, 'view change')}.` : '',
     faults.length > 0 ? `Faults: ${faults.map(({ text }) => text).join('; ')}.` : 'No faults.',
   ]

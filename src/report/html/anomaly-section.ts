@@ -1,4 +1,6 @@
-/** Explains anomalies: the reason, a drawing over time, the evidence as a table, states, transactions. Pure. */
+/**
+ * Renders each anomaly with its explanation, a timeline, the evidence table, and the states or transactions involved.
+ */
 import { count, plural } from '../../base/figures.ts';
 import type { Value } from '../../base/operation.ts';
 import type { Call } from '../../checkers/calls.ts';
@@ -15,18 +17,18 @@ import { outlook, walkSection } from './walk-section.ts';
 import { type Window, type WindowOperation, windowOf } from './window.ts';
 import { type Around, windowFigure, windowKey, windowScale } from './window-figure.ts';
 
-/** Anomalies that are shown in full. The others get a line each. */
+/** The number of anomalies shown in full. The rest get one line each. */
 const MOST_SHOWN = 8;
 const MOST_NAMED = 200;
 
-/** What the drawings of anomalies need of the history. */
+/** The parts of the history that anomaly diagrams need. */
 export interface Scene extends Pick<Around, 'faults' | 'timed'> {
   readonly operations: readonly Call[];
-  /** Undefined: `operations` are not all of the history, and cannot be walked through. */
+  /** The checker settings, or undefined if `operations` is incomplete and cannot be stepped through. */
   readonly judgement: Judgement | undefined;
 }
 
-/** Undefined: there are no anomalies. */
+/** Renders the anomalies, or returns undefined if there are none. */
 export function anomaliesSection(anomalies: readonly Anomaly[], scene: Scene): Html | undefined {
   if (anomalies.length === 0) return undefined;
   const rest = anomalies.slice(MOST_SHOWN);
@@ -45,7 +47,7 @@ export function anomaliesSection(anomalies: readonly Anomaly[], scene: Scene): H
   }`;
 }
 
-/** `only`: the head of the page already names this anomaly. */
+/** Renders one anomaly. If it is the `only` one, the page heading already names it. */
 function one(anomaly: Anomaly, scene: Scene, only: boolean): Html {
   const { detail = {} } = anomaly;
   const { operations, judgement } = scene;
@@ -70,7 +72,7 @@ function one(anomaly: Anomaly, scene: Scene, only: boolean): Html {
   </section>`;
 }
 
-/** The first part of the explanation of a cycle. The sentences on its edges stand below the drawing. */
+/** Returns the introduction of a cycle's explanation. The sentences about its edges appear below the diagram. */
 function meaningOf(anomaly: Anomaly): string {
   const { why } = anomaly;
   const [first] = edgesIn(anomaly);
@@ -78,10 +80,10 @@ function meaningOf(anomaly: Anomaly): string {
   return at <= 0 ? why : why.slice(0, at).trim();
 }
 
-/** Answers that are drawn before the impossible one, where the evidence is about other operations. */
+/** The number of responses drawn before the non-linearizable one when the evidence involves other operations. */
 const ANSWERS_DRAWN = 6;
 
-/** The end of the longest prefix of the history for which an order exists. */
+/** Renders the end of the longest linearizable prefix of the history. */
 function prefixEnd(walk: AnomalyWalk, scene: Scene): Html | undefined {
   const last = walk.steps.slice(-ANSWERS_DRAWN);
   const before = last.flatMap(({ event }) => event ?? []);
@@ -90,7 +92,7 @@ function prefixEnd(walk: AnomalyWalk, scene: Scene): Html | undefined {
   const window = windowOf({ operations: [...before, ...running, walk.stuck] }, scene.operations);
   return (
     window &&
-    html`<h3>Where the last order ends</h3>
+    html`<h3>End of the longest linearizable prefix</h3>
       ${drawing(window, scene, walk)}`
   );
 }
@@ -98,7 +100,7 @@ function prefixEnd(walk: AnomalyWalk, scene: Scene): Html | undefined {
 function drawing(window: Window, scene: Scene, walk: AnomalyWalk | undefined): Html {
   const hidden =
     window.hidden > 0
-      ? ` ${plural(window.hidden, 'more operation')} of this key in the window ${window.hidden === 1 ? 'is' : 'are'} not drawn.`
+      ? ` ${plural(window.hidden, 'more operation')} on this key in the window ${window.hidden === 1 ? 'is' : 'are'} not drawn.`
       : '';
   const remark = (event: number): string | undefined => walk && outlook(event, walk);
   return html`<div class="case">
@@ -107,15 +109,15 @@ function drawing(window: Window, scene: Scene, walk: AnomalyWalk | undefined): H
       <p class="detail" aria-live="polite"></p>
       ${windowKey(window, walk !== undefined)}
       <figcaption>
-        A row per process, a bar per operation from its call to its answer. Point at a bar, or move
-        to it with Tab, to read it in full.${hidden}
+        Each row is a process, and each bar is an operation from invocation to response. Hover over
+        a bar or focus it with Tab for details.${hidden}
       </figcaption>
     </figure>
     ${walk !== undefined && walkSection(walk, scene.operations, windowScale(window))}
   </div>`;
 }
 
-/** The evidence in the order of calls. */
+/** Renders the evidence as a table, in invocation order. */
 function evidence({ operations }: Window, timed: boolean, txns: readonly ShownTransaction[]): Html {
   const rows = operations.filter(({ role }) => role !== 'near');
   const unit = timed ? ', ms' : ' event';
@@ -138,7 +140,7 @@ function evidence({ operations }: Window, timed: boolean, txns: readonly ShownTr
       `${invoke.process}${invoke.node === undefined ? '' : ` on ${invoke.node}`}`,
       momentOf(invoke, timed),
       end === undefined ? '' : momentOf(end, timed),
-      marked && txn === undefined ? '✘ cannot be placed' : REMARKS[role],
+      marked && txn === undefined ? '✘ cannot be linearized' : REMARKS[role],
     ];
   });
   return html`<details>
@@ -149,40 +151,41 @@ function evidence({ operations }: Window, timed: boolean, txns: readonly ShownTr
 
 const REMARKS: Readonly<Record<WindowOperation['role'], string>> = {
   strong: '',
-  optional: 'may or may not have happened',
-  related: 'asked for the value that was seen',
+  optional: 'indeterminate',
+  related: 'tried to write the observed value',
   near: '',
 };
 
-/** The states that were possible before the operation that cannot be placed. */
+/** Lists the states that were possible before the operation that cannot be linearized. */
 function states({ states: possible }: Readonly<Record<string, unknown>>): Html | undefined {
   if (!Array.isArray(possible) || possible.length === 0) return undefined;
   const shown = possible.map((state) => shownValue(state as Value)).join(', ');
   return html`<p>
-    Before its answer the key could hold: <code>${shown}</code>. After it: nothing fits.
+    Before this response the key could hold <code>${shown}</code>. None of these states explains the
+    response.
   </p>`;
 }
 
-/** True: the anomaly is drawn as a cycle of transactions, not as operations on a key. */
+/** Returns whether an anomaly is drawn as a cycle of transactions rather than as operations on a key. */
 function isCycle(anomaly: Anomaly): boolean {
   return cycleFigure(anomaly) !== undefined;
 }
 
 const HOW_TO_READ_CYCLES = html`<p class="soft">
-  In the drawings: a row per process, a box per transaction from its invocation to its completion,
-  in the order of events (not to scale); dashed: its outcome is not known, or it failed. ww:
-  overwrote; wr: read what the other wrote; rw: saw a version that the other replaced. Point at an
-  arrow to read why it holds.
+  In the diagrams, each row is a process and each box is a transaction from invocation to
+  completion, in event order (not to scale). Dashed boxes failed or are indeterminate. An arrow from
+  T1 to T2 is ww if T2 overwrote T1's write, wr if T2 read T1's write, and rw if T1 read a version
+  that T2 replaced. Hover over an arrow for its explanation.
 </p>`;
 
-/** Why each edge holds. */
+/** Lists the explanation of each edge. */
 function steps(anomaly: Anomaly): Html | undefined {
   const sentences = edgesIn(anomaly);
   if (sentences.length === 0) return undefined;
   return html`<ol>
       ${sentences.map(({ why }) => html`<li>${why}</li>`)}
     </ol>
-    <p>So each of them comes before itself.</p>`;
+    <p>Each of these transactions would have to precede itself, which is a contradiction.</p>`;
 }
 
 function logged({ log }: Readonly<Record<string, unknown>>): Html | undefined {

@@ -1,7 +1,6 @@
 /**
- * Everything about a run over one time axis: throughput above the faults, latencies, and a row for each node with its
- * answers, when it did not serve, its views and its lease. The rows are those of `throughput.svg`. A script of the page
- * zooms and moves the drawing along the axis; without it the drawing shows the whole run.
+ * Draws a run on one time axis: throughput, faults, latencies, and a row per node with its throughput, outages, views
+ * and lease. The page's script adds zooming and panning; without it the chart shows the whole run.
  */
 import { duration } from '../../base/figures.ts';
 import { faultBands, faultBar, faultBars } from '../charts/fault-bars.ts';
@@ -33,11 +32,14 @@ export interface AxisFigure {
 
 const TOP = 26;
 const LATENCY_HEIGHT = 150;
-/** Cells of latencies: as wide and high as a dot. */
+/** The size of a latency cell, which is also the size of a dot. */
 const CELL = 2;
 const GRID = { columns: PLOT / CELL, rows: LATENCY_HEIGHT / CELL };
 
-/** `samples`: lines of `events.jsonl`; `impossible`: operations that no order explains. Pure. */
+/**
+ * Draws the chart. `samples` are the lines of `events.jsonl`, and `impossible` are the operations that cannot be
+ * linearized.
+ */
 export function axisFigure(
   series: RunSeries,
   operations: readonly Operation[],
@@ -71,12 +73,12 @@ export function axisFigure(
   return { svg: trusted(lines.join('\n')), latencies: drawn };
 }
 
-/** A line over the whole height: the operation itself may be too short to be seen. */
+/** Marks an anomalous operation with a full-height line, because the operation itself may be too short to see. */
 function wrongMark(operation: Operation, { x, top, bottom }: Frame): string[] {
   const atNs = (operation.end ?? operation.invoke).time;
   const at = round(x(atNs));
   const text = xmlText(
-    `${asked(operation)} → ${answered(operation)}: impossible, at ${(atNs / 1e9).toFixed(3)} s`,
+    `${asked(operation)} → ${answered(operation)}: anomalous, at ${(atNs / 1e9).toFixed(3)} s`,
   );
   return [
     `<line class="wrong" x1="${at}" y1="${top - 4}" x2="${at}" y2="${bottom}"><title>${text}</title></line>`,
@@ -85,10 +87,10 @@ function wrongMark(operation: Operation, { x, top, bottom }: Frame): string[] {
 }
 
 function summaryOf({ endNs, nodes, faults }: RunSeries): string {
-  return `Throughput, ${faults.length} faults, latencies and ${nodes.length} nodes over ${duration(endNs / 1e6)}. Plus and minus zoom, arrows move, 0 shows all.`;
+  return `Throughput, ${faults.length} faults, latencies and ${nodes.length} nodes over ${duration(endNs / 1e6)}. Use plus and minus to zoom, the arrow keys to pan, and 0 to reset.`;
 }
 
-/** Outcomes in the order of drawing: the rarest come last, on top. */
+/** The outcomes in drawing order. The rarest are drawn last, on top. */
 const OUTCOMES: readonly OutcomeName[] = ['ok', 'mismatch', 'fail', 'info'];
 
 function latencyPlot(drawn: Latencies, { x, series }: Frame, top: number): string[] {
@@ -99,7 +101,7 @@ function latencyPlot(drawn: Latencies, { x, series }: Frame, top: number): strin
   const quantiles = (row: readonly (number | null)[]): string =>
     brokenLine(row, (i) => x((i * series.endNs) / row.length), y);
   return [
-    `<text class="label" x="${LEFT}" y="${top - 8}">latency of each operation by its outcome, logarithmic; lines: median and 99th percentile of what was answered</text>`,
+    `<text class="label" x="${LEFT}" y="${top - 8}">latency by outcome, log scale; lines show the median and 99th percentile of completed operations</text>`,
     ...Array.from({ length: decades + 1 }, (_, i) => fromMs * 10 ** i).flatMap((ms) =>
       levelLine(y(ms), duration(ms)),
     ),
@@ -108,7 +110,7 @@ function latencyPlot(drawn: Latencies, { x, series }: Frame, top: number): strin
     `<path class="quantile upper" d="${quantiles(p99Ms)}"/>`,
   ];
 
-  /** A mark for each outcome (one dot, two dots, a short line, a long line), so that colour is not needed. */
+  /** Each outcome has its own mark (one dot, two dots, a short line or a long line), so colour is not essential. */
   function dots(outcome: OutcomeName): string {
     const mark = { ok: 'h0', mismatch: 'h0m0 -4h0', fail: 'v-4', info: 'v-8' }[outcome];
     return (cells.get(outcome) ?? [])
@@ -117,7 +119,7 @@ function latencyPlot(drawn: Latencies, { x, series }: Frame, top: number): strin
   }
 }
 
-/** A line of steps, with gaps for null. */
+/** Returns the path of a step line with a gap for each null. */
 function brokenLine(
   values: readonly (number | null)[],
   x: (i: number) => number,
@@ -132,7 +134,7 @@ function brokenLine(
     .join('');
 }
 
-/** Marks in the row of a node: its views with their numbers, when it held a lease, and when it led. */
+/** Draws a node's numbered views and the periods in which it held a lease or was the leader. */
 function nodeMarks(node: string, row: number, samples: readonly Sample[], frame: Frame): string[] {
   const { x, series, rowsTop } = frame;
   const base = rowsTop + (row + 1) * ROW - 4;
@@ -164,7 +166,7 @@ function nodeMarks(node: string, row: number, samples: readonly Sample[], frame:
     const { of } = sample;
     if (typeof of !== 'string') return [];
     const toNs = roles[i + 1]?.atNs ?? series.endNs;
-    const text = xmlText(`${node} leads from ${(atNs / 1e9).toFixed(3)} s: ${of}`);
+    const text = xmlText(`${node} is the leader from ${(atNs / 1e9).toFixed(3)} s: ${of}`);
     const name = `<text class="own" x="${round(x(atNs) + 3)}" y="${base - ROW + 13}">${xmlText(of)}<title>${text}</title></text>`;
     return [
       ...without({ fromNs: atNs, toNs }, silent).map((part) => bar('leads', part, text)),
@@ -193,7 +195,7 @@ interface Stretch {
   readonly toNs: number;
 }
 
-/** The stretch without the gaps, which are in order: no lease is drawn while a node was silent. */
+/** Subtracts sorted gaps from an interval, so that no lease is drawn while a node was unresponsive. */
 function without({ fromNs, toNs }: Stretch, gaps: readonly Stretch[]): Stretch[] {
   const left: Stretch[] = [];
   let from = fromNs;

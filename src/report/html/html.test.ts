@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { html, trusted } from './html.ts';
 
-test('values become text, in elements and attributes alike; HTML stays what it is', () => {
+test('escapes values in elements and attributes but leaves Html unchanged', () => {
   const hostile = `</script><img src=x onerror="alert('1')">&`;
   const made = html`<td title="${hostile}">${hostile}</td>`.text;
   expect(made.match(/[<>]/g)).toHaveLength(4);

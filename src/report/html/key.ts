@@ -1,7 +1,7 @@
-/** The legend of a drawing: small drawings, each beside its meaning. Pure. */
+/** Renders the legend of a chart. */
 import { type Html, html, trusted } from './html.ts';
 
-/** A drawing of 26 × 12 units, and its meaning. */
+/** A legend entry: an SVG fragment of 26 × 12 units and its meaning. */
 export type Sign = readonly [drawing: string, meaning: string];
 
 export function keyOf(signs: readonly Sign[]): Html {

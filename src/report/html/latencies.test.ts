@@ -16,7 +16,7 @@ function events(count: number, ms: (i: number) => number, type = 'ok'): HistoryE
   }).flat();
 }
 
-test('quantiles by step, bounds in powers of ten', () => {
+test('computes quantiles per interval and bounds that are powers of ten', () => {
   const all = operationsOf({ events: events(1200, (i) => (i % 10 === 0 ? 50 : 2)) });
   const drawn = latencies(all, 1200e6, GRID);
   expect([drawn.fromMs, drawn.toMs, drawn.operations]).toEqual([1, 100, 1200]);
@@ -24,7 +24,7 @@ test('quantiles by step, bounds in powers of ten', () => {
   expect(new Set(drawn.p99Ms)).toEqual(new Set([50]));
 });
 
-test('no more dots than cells, whatever the number of operations; outcomes apart', () => {
+test('draws at most one dot per cell and outcome for any number of operations', () => {
   const all = operationsOf({ events: events(50_000, (i) => 1 + (i % 97)) });
   const drawn = latencies(all, 50e9, GRID);
   expect(drawn.dots).toBeLessThanOrEqual(4000);
@@ -34,7 +34,7 @@ test('no more dots than cells, whatever the number of operations; outcomes apart
   expect(new Set(failed.p50Ms)).toEqual(new Set([null]));
 });
 
-test('nothing at all, and what never ended', () => {
+test('handles an empty history and operations that never completed', () => {
   expect(latencies([], 1, GRID)).toMatchObject({ operations: 0, dots: 0, fromMs: 1, toMs: 10 });
   const open = operationsOf({ events: events(3, () => 1).filter(({ type }) => type === 'invoke') });
   expect(latencies(open, 3e6, GRID).operations).toBe(0);

@@ -1,34 +1,34 @@
 /**
- * Latencies over the time of a run, aggregated so that a drawing of a million operations is no larger than that of a
- * thousand: one dot for each small cell and outcome with an operation in it, and quantiles for each step. Pure.
+ * Aggregates a run's latencies so that the chart's size does not depend on the number of operations. It has one dot for
+ * each occupied cell and outcome, and quantiles for each interval.
  */
 import { within } from '../../base/within.ts';
 import { type Operation, type OutcomeName, outcomeName } from './operations.ts';
 
-/** Width and height of the plot in cells. */
+/** The width and height of the plot, in cells. */
 export interface Grid {
   readonly columns: number;
   readonly rows: number;
 }
 
 export interface Latencies {
-  /** Bounds of the logarithmic axis, in ms: powers of ten. */
+  /** The bounds of the logarithmic axis in ms, which are powers of ten. */
   readonly fromMs: number;
   readonly toMs: number;
-  /** Number of operations, and of the dots that stand for them. */
+  /** The number of operations and the number of dots that represent them. */
   readonly operations: number;
   readonly dots: number;
-  /** Cells that hold an operation, by outcome; row 0 is at the bottom. */
+  /** The occupied cells by outcome. Row 0 is at the bottom. */
   readonly cells: ReadonlyMap<OutcomeName, readonly (readonly [column: number, row: number])[]>;
-  /** For each step the median and the 99th percentile of answered operations, in ms; null: there were none. */
+  /** The median and 99th percentile latency of each interval in ms, or null if no operation completed in it. */
   readonly p50Ms: readonly (number | null)[];
   readonly p99Ms: readonly (number | null)[];
 }
 
-/** Steps for quantiles. */
+/** The number of intervals for which quantiles are computed. */
 const STEPS = 120;
 
-/** An operation is drawn at its invocation. One that never completed has no latency and is left out. */
+/** Places each operation at its invocation time. Operations that never completed have no latency and are omitted. */
 export function latencies(all: readonly Operation[], endNs: number, grid: Grid): Latencies {
   const timed = all.filter(({ invoke, end }) => end !== undefined && invoke.time < endNs);
   const ms = Float64Array.from(timed, msOf);
@@ -69,7 +69,7 @@ function msOf({ invoke, end }: Operation): number {
   return ((end?.time ?? invoke.time) - invoke.time) / 1e6;
 }
 
-/** Powers of ten around all latencies; at least one decade. */
+/** Returns the powers of ten that enclose all latencies, spanning at least one decade. */
 function bounds(ms: Float64Array): { fromMs: number; toMs: number } {
   let [least, most] = [Infinity, 0];
   for (const latency of ms) {

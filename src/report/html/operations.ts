@@ -1,4 +1,4 @@
-/** Operations of a history for drawings: each invocation with its completion. Pure. */
+/** Pairs the invocations and completions of a history, and formats them for diagrams. */
 import { cut } from '../../base/cut.ts';
 import type { Value } from '../../base/operation.ts';
 import { type Call, NEVER } from '../../checkers/calls.ts';
@@ -6,16 +6,21 @@ import type { History, HistoryEvent } from '../../history/event.ts';
 import { quoted } from '../../history/exact-numbers.ts';
 import { answerText } from '../told.ts';
 
-/** An invocation and its completion; `end` undefined: still open at the end of the history. */
+/**
+ * An invocation and its completion. `end` is undefined if the operation was still pending at the end of the history.
+ */
 export interface Operation {
   readonly invoke: HistoryEvent;
   readonly end: HistoryEvent | undefined;
 }
 
-/** The outcome of an operation. `mismatch`: it failed, and returned the value that was there instead. */
+/** The outcome of an operation. `mismatch` means that it failed and returned the value that it found. */
 export type OutcomeName = 'ok' | 'mismatch' | 'fail' | 'info';
 
-/** In order of invocation; `call` and `ret` are places in `events`. Completions without one are left out. */
+/**
+ * Returns the operations in invocation order. `call` and `ret` are indices into `events`. Completions without an
+ * invocation are skipped.
+ */
 export function operationsOf({ events }: Pick<History, 'events'>): Call[] {
   const open = new Map<unknown, { -readonly [K in keyof Call]: Call[K] }>();
   const all: Call[] = [];
@@ -35,14 +40,14 @@ export function operationsOf({ events }: Pick<History, 'events'>): Call[] {
   return all;
 }
 
-/** The outcome as the figures of a run count it. */
+/** Classifies an operation's outcome as the run statistics do. */
 export function outcomeName({ end }: Operation): OutcomeName {
   if (end === undefined || end.type === 'info') return 'info';
   if (end.type === 'ok') return 'ok';
   return end.observed === undefined ? 'fail' : 'mismatch';
 }
 
-/** `write 4`, `cas 4 → 9`, `read`. */
+/** Formats an invocation, such as `write 4`, `cas 4 → 9` or `read`. */
 export function asked({ invoke: { f, value } }: Operation): string {
   if (f === 'read' || value === null) return f;
   if (f === 'cas' && Array.isArray(value) && value.length === 2)
@@ -50,9 +55,9 @@ export function asked({ invoke: { f, value } }: Operation): string {
   return `${f} ${shownValue(value)}`;
 }
 
-/** `4`, `ok`, `found 7`, `failed: …`, `unknown: …`. */
+/** Formats a result, such as `4`, `ok`, `found 7`, `failed: …` or `unknown: …`. */
 export function answered({ invoke, end }: Operation): string {
-  if (end === undefined) return 'unknown: open when the history ends';
+  if (end === undefined) return 'unknown: still pending at the end of the history';
   const { type, observed, error } = end;
   const text = answerText(invoke, end, shownValue);
   return type === 'ok' || observed !== undefined || error === undefined
@@ -62,7 +67,7 @@ export function answered({ invoke, end }: Operation): string {
 
 const LONGEST = 160;
 
-/** A value as text, cut where it is too long for a page. */
+/** Formats a value, truncating it if it is too long for a page. */
 export function shownValue(value: Value): string {
   const text = value === null ? 'nil' : typeof value === 'string' ? quoted(value) : json(value);
   return cut(text, LONGEST);

@@ -1,10 +1,9 @@
 /**
- * The script of the pages. It moves the drawing along the time axis (drag, buttons, plus and minus, arrows, 0), shows
- * one step of a walk at a time, and describes the bar that is pointed at or focused, from its title and the step that
- * is shown. Pages work without it too.
+ * The script of the report pages. It zooms and pans the time chart, steps through a linearization, and describes the
+ * bar under the pointer or focus. The pages also work without it.
  */
 
-/** The text of a `<script>` element. Plain browser code; positions are those of the drawing. */
+/** The script's source, as plain browser JavaScript. Positions are in SVG units. */
 export const PAGE_SCRIPT = `'use strict';
 document.documentElement.classList.add('scripted');
 const NS = 'http://www.w3.org/2000/svg';
@@ -12,19 +11,19 @@ const num = (e, name) => Number(e.getAttribute(name));
 
 for (const out of document.querySelectorAll('.detail')) {
   const root = out.closest('.case') || out.closest('section');
-  const say = (event) => {
+  const describe = (event) => {
     const found = event.target.closest && event.target.closest('g,rect,line,text');
-    const holder = found && (found.querySelector(':scope > title') ? found : found.closest('g'));
-    const title = holder && holder.querySelector(':scope > title');
+    const owner = found && (found.querySelector(':scope > title') ? found : found.closest('g'));
+    const title = owner && owner.querySelector(':scope > title');
     if (!title) return;
-    const own = holder.dataset.op && root.querySelector('.steps > .on [data-op="' + holder.dataset.op + '"]');
-    out.textContent = title.textContent + (own ? ' At this step: ' + own.innerText.replace(/\\s+/g, ' ') + '.' : '');
+    const atStep = owner.dataset.op && root.querySelector('.steps > .on [data-op="' + owner.dataset.op + '"]');
+    out.textContent = title.textContent + (atStep ? ' At this step: ' + atStep.innerText.replace(/\\s+/g, ' ') + '.' : '');
   };
-  root.addEventListener('pointerover', say);
-  root.addEventListener('focusin', say);
+  root.addEventListener('pointerover', describe);
+  root.addEventListener('focusin', describe);
 }
 
-// Where there is no room for the whole window, what cannot be placed is what is seen first.
+// If the window does not fit, scroll to the operation that cannot be linearized.
 for (const bar of document.querySelectorAll('.op.marked rect')) {
   const svg = bar.closest('svg.window'), box = svg && svg.parentElement;
   if (!box || box.scrollWidth <= box.clientWidth) continue;
@@ -32,7 +31,7 @@ for (const bar of document.querySelectorAll('.op.marked rect')) {
   box.scrollLeft = (num(bar, 'x') + num(bar, 'width') / 2) * scale - box.clientWidth / 2;
 }
 
-// Scrolled sideways, a row keeps its name.
+// Keep the row labels visible while scrolling horizontally.
 for (const box of document.querySelectorAll('figure .wide')) {
   const svg = box.querySelector('svg'), names = box.querySelectorAll('text.node');
   const keep = () => {

@@ -1,7 +1,9 @@
-/** The style of the pages: one column, the colours of the drawings, light and dark, and no buttons in print. */
+/**
+ * The style of the report pages: a single column with the chart colours, light and dark themes, and no buttons in
+ * print.
+ */
 import { DARK_COLORS, LIGHT_COLORS, STYLE } from '../charts/style.ts';
 
-/** The text of a `<style>` element. */
 export const PAGE_STYLE = [
   `:root{color-scheme:light dark;${LIGHT_COLORS};--good:#2b7a3a;--bad:#c92a4b;--doubt:#946200;--panel:#f5f6f8}`,
   `@media (prefers-color-scheme:dark){:root{${DARK_COLORS};--good:#7fd492;--bad:#ff8fa3;--doubt:#ffc857;--panel:#1c2027}}`,
@@ -30,7 +32,7 @@ export const PAGE_STYLE = [
   '.op{cursor:default}.op:hover rect,.op:focus rect{stroke-width:2.4}',
   '.op.running rect{stroke:var(--text);stroke-width:2.2}.op.later{opacity:.45}.now{stroke:var(--text);stroke-width:1.2;stroke-dasharray:2 3;pointer-events:none}',
   '.walk{margin:12px 0 24px}.walk input[type=range]{width:min(420px,45vw)}.steps{padding:0;margin:8px 0;list-style-position:inside}.steps>li{background:var(--panel);border-left:3px solid var(--line);border-radius:4px;padding:8px 14px;margin:6px 0}.steps>li.stuck{border-color:var(--partition)}',
-  '.steps>li{overflow-x:auto}.steps ul{margin:4px 0;padding-left:18px}.steps p,.steps ul{max-width:none}.scripted .steps{list-style:none}.scripted .steps>li:not(.on){display:none}.steps table{margin-top:6px}.orders:before,.running:not(:empty):before{color:var(--soft);font-size:13px;display:block;margin-left:-18px}.orders:before{content:"Orders that explain it"}.running:not(:empty):before{content:"Running; if it came next, it"}',
+  '.steps>li{overflow-x:auto}.steps ul{margin:4px 0;padding-left:18px}.steps p,.steps ul{max-width:none}.scripted .steps{list-style:none}.scripted .steps>li:not(.on){display:none}.steps table{margin-top:6px}.orders:before,.running:not(:empty):before{color:var(--soft);font-size:13px;display:block;margin-left:-18px}.orders:before{content:"Possible orders"}.running:not(:empty):before{content:"Pending operations and their effect if linearized next"}',
   '.tools{display:none;gap:6px;align-items:center;margin:4px 0}.scripted .tools{display:flex;flex-wrap:wrap}button{font:inherit;font-size:13px;padding:1px 10px;color:inherit;background:var(--panel);border:1px solid var(--view);border-radius:4px;cursor:pointer}',
   '.detail{min-height:1.5em;font-size:13px}.key{display:flex;flex-wrap:wrap;gap:4px 18px;font-size:13px;padding:0;margin:4px 0;list-style:none}.key .view{stroke-width:2}.key svg{width:26px;height:12px;min-width:0;display:inline-block;vertical-align:-1px;margin-right:4px}',
   '.brush{fill:var(--line);opacity:.2}details summary{cursor:pointer;margin:6px 0}',

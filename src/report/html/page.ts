@@ -1,23 +1,23 @@
 /**
- * A whole page in one file that opens from disk and loads nothing from the network. Its policy allows only the one
- * script that it brings, whatever a history holds.
+ * Wraps a body in a self-contained page that loads nothing from the network. Its content security policy allows only
+ * its own script, whatever a history contains.
  */
 import { type Html, html, trusted } from './html.ts';
 import { PAGE_SCRIPT } from './page-script.ts';
 import { PAGE_STYLE } from './page-style.ts';
-import { policyOf } from './policy.ts';
+import { buildPolicy } from './policy.ts';
 
-/** Parts in which pages differ. */
+/** The options that vary between pages. */
 export interface PageParts {
-  /** Replaces the common script. */
+  /** A script that replaces the default one. */
   readonly script?: string;
-  /** Added to the common style. */
+  /** Additional CSS. */
   readonly style?: string;
-  /** True: it may send requests to the server that it comes from. */
+  /** Whether the page may send requests to the server that served it. */
   readonly served?: boolean;
 }
 
-/** The text of an HTML file. */
+/** Returns a complete HTML document. */
 export function page(
   title: string,
   body: Html,
@@ -27,7 +27,7 @@ export function page(
     <html lang="en">
       <head>
         <meta charset="utf-8" />
-        <meta http-equiv="Content-Security-Policy" content="${policyOf(script, served)}" />
+        <meta http-equiv="Content-Security-Policy" content="${buildPolicy(script, served)}" />
         <meta name="viewport" content="width=device-width, initial-scale=1" />
         <meta name="generator" content="hermes" />
         <title>${title}</title>

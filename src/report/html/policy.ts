@@ -1,11 +1,11 @@
-/** What a browser lets a page do. */
+/** The content security policy of generated pages. */
 import { createHash } from 'node:crypto';
 
 /**
- * A Content-Security-Policy that allows this one script and no requests; with `served`, requests to the page's own
- * server.
+ * Returns a Content-Security-Policy that allows one script and no requests. With `served`, it allows requests to the
+ * page's own server.
  */
-export function policyOf(script: string, served = false): string {
+export function buildPolicy(script: string, served = false): string {
   const digest = createHash('sha256').update(script).digest('base64');
   const own = served
     ? "img-src 'self' data:; connect-src 'self'; base-uri 'none'; form-action 'self'"

@@ -14,12 +14,12 @@ beforeAll(async () => {
     await copyFile(`histories/examples/${name}.jsonl`, join(dir, `${name}.jsonl`));
 });
 
-test('a page stands beside its history', () => {
+test('writes the report next to its history', () => {
   expect(besideHistory('/a/mine.jsonl.gz', 'report')).toBe('/a/mine.report.html');
   expect(besideHistory('/a/etcd.log', 'check')).toBe('/a/etcd.check.html');
 });
 
-test('a history without a verdict is judged; --out names another file', async () => {
+test('checks a history that has no verdict, and writes to --out if given', async () => {
   const own = await writeReport(join(dir, 'valid.jsonl'), { store: dir, out: undefined });
   expect(own).toMatchObject({ valid: true, file: join(dir, 'valid.report.html') });
   const page = await readFile(own.file, 'utf8');
@@ -31,7 +31,7 @@ test('a history without a verdict is judged; --out names another file', async ()
   );
 });
 
-test('check writes a page of an invalid history, and of no other', async () => {
+test('check writes a page only for an invalid history', async () => {
   const check = (name: string) =>
     checkArgument(join(dir, name), { store: dir, model: undefined, request: {}, limits: LIMITS });
   const bad = await check('read-while-invalid.jsonl');
@@ -43,7 +43,7 @@ test('check writes a page of an invalid history, and of no other', async () => {
   await rm(page as string);
 });
 
-test('a page that cannot be written costs the verdict nothing, and is told', async () => {
+test('reports a page that cannot be written without affecting the verdict', async () => {
   const bad = await checkArgument(join(dir, 'read-while-invalid.jsonl'), {
     store: dir,
     model: undefined,
@@ -59,7 +59,7 @@ test('a page that cannot be written costs the verdict nothing, and is told', asy
   expect(await readdir(dir)).not.toContainEqual(expect.stringMatching(/\.part$/));
 });
 
-test('pages of a run lead to one another, also to what came later', async () => {
+test('links the pages of a run to each other, including pages written later', async () => {
   const run = join(dir, '20261219T045732Z-2');
   await mkdir(join(run, 'shrunk'), { recursive: true });
   const report = join(run, 'report.html');

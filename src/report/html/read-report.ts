@@ -1,4 +1,4 @@
-/** Writes the page of a run, or of a history by itself. */
+/** Writes the HTML report of a run or a standalone history. */
 import { existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
@@ -19,11 +19,11 @@ import { shownHistory } from './shown-history.ts';
 
 export interface ReportOptions {
   readonly store: string;
-  /** File to write; default: `report.html` in the run's folder, else `NAME.report.html` beside the history. */
+  /** The output file. The default is `report.html` in the run directory, or `NAME.report.html` next to the history. */
   readonly out: string | undefined;
 }
 
-/** What `hermes report --json` prints. */
+/** The output of `hermes report --json`. */
 export interface ReportDocument {
   readonly file: string;
   readonly bytes: number;
@@ -31,7 +31,7 @@ export interface ReportDocument {
   readonly history: string;
 }
 
-/** Throws a `UserError` for what a person can mend. A run without results is judged first. */
+/** Writes the report, first checking a run that has no results. Throws a `UserError` on invalid input. */
 export async function writeReport(
   argument: string | undefined,
   { store, out }: ReportOptions,
@@ -40,7 +40,7 @@ export async function writeReport(
   const file = out ?? defaultFile(located);
   await expectWritable(file);
   const input = await readReport(located);
-  // The links are relative to the folder of the run.
+  // The links are relative to the run directory, so they would break elsewhere.
   const text = runPage(out === undefined ? input : { ...input, links: undefined });
   await writeWhole(file, [text]);
   if (out === undefined && located.run !== undefined) await renewLinks(located.run.dir);
@@ -48,7 +48,7 @@ export async function writeReport(
   return { file, bytes: Buffer.byteLength(text), valid, history: located.history };
 }
 
-/** The page of the run or history that a person named; it is written if it does not exist. */
+/** Returns the path of the report for a run or history, writing it first if necessary. */
 export async function pageFile(argument: string | undefined, store: string): Promise<string> {
   const file = defaultFile(await locate(argument, store));
   return existsSync(file) ? file : (await writeReport(argument, { store, out: undefined })).file;
@@ -58,7 +58,7 @@ function defaultFile({ history, run }: Located): string {
   return run === undefined ? besideHistory(history, 'report') : join(run.dir, 'report.html');
 }
 
-/** `mine.jsonl.gz` → `mine.report.html`, in the same folder. */
+/** Derives a sibling path, such as `mine.report.html` from `mine.jsonl.gz`. */
 export function besideHistory(history: string, what: string, ending = '.html'): string {
   const stem = basename(history)
     .replace(/\.gz$/, '')
@@ -67,8 +67,8 @@ export function besideHistory(history: string, what: string, ending = '.html'): 
 }
 
 /**
- * Writes the page of a history that a check found invalid beside the history, and returns its path. Undefined: the
- * history is not invalid. Throws a `UserError` if nothing can be written there.
+ * Writes a report next to an invalid history and returns its path, or undefined for any other verdict. Throws a
+ * `UserError` if the file cannot be written.
  */
 export async function writeCheckPage(report: FileReport): Promise<string | undefined> {
   const { located, again, document: judged } = report;
@@ -89,7 +89,7 @@ export async function writeCheckPage(report: FileReport): Promise<string | undef
   return file;
 }
 
-/** The name of the run or history, and the other files in the run's folder. */
+/** Reads the name of a run or history, and the run's other files. */
 async function aboutRun({
   history,
   run,

@@ -1,10 +1,10 @@
-/** Keeps up to date the links between the pages of a run: a check or a smaller run may come later. */
+/** Keeps the links between a run's pages current, because checking or shrinking can add files later. */
 import { access, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { writeWhole } from '../../history/write-whole.ts';
 import { LINKS, type RunFile, runLinks } from './run-links.ts';
 
-/** The files of `LINKS` that exist in the folder of a run. */
+/** Returns the files in `LINKS` that exist in a run directory. */
 export async function filesOfRun(dir: string): Promise<RunFile[]> {
   const found = await Promise.all(
     LINKS.map(([path]) =>
@@ -17,7 +17,7 @@ export async function filesOfRun(dir: string): Promise<RunFile[]> {
   return found.flat();
 }
 
-/** Renews the links in all pages in the folder of a run. */
+/** Updates the links on all pages in a run directory. */
 export async function renewLinks(dir: string): Promise<void> {
   const there = await filesOfRun(dir);
   for (const path of there.filter((each) => each.endsWith('.html'))) {

@@ -1,4 +1,4 @@
-/** The content of a page. */
+/** The input from which a report is rendered. */
 import type { Judgement } from '../../checkers/walk-anomaly.ts';
 import type { History } from '../../history/event.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
@@ -8,23 +8,23 @@ import type { Sample } from '../charts/run-series.ts';
 import type { RunFile } from './run-links.ts';
 
 export interface ReportInput {
-  /** Name of the run's folder, or of the file. */
+  /** The name of the run directory or the history file. */
   readonly name: string;
   readonly history: Pick<History, 'header' | 'events' | 'nemesis'>;
-  /** True: the history is large, and `history` has only the operations that the verdict names. */
+  /** Whether `history` holds only the operations cited by the verdict, because the full history is too large. */
   readonly evidenceOnly?: boolean;
-  /** Lines of `events.jsonl`, without the samples of state; none for a history by itself. */
+  /** The lines of `events.jsonl`, excluding state samples. It is empty for a standalone history. */
   readonly samples: readonly Sample[];
   readonly verdict: VerdictDocument;
-  /** How the history was judged, where that is not what its header says. */
+  /** The checker settings, if they differ from the history's header. */
   readonly judgement?: Judgement | undefined;
-  /** The other files of the run, and which of them this page is. */
+  /** The run's existing files, and which of them this page is. */
   readonly links?: { readonly there: readonly string[]; readonly here: RunFile } | undefined;
-  /** The results of the run; absent: it did not come to its end, or there is only a history. */
+  /** The run's results. They are missing for an unfinished run or a standalone history. */
   readonly results?: Results | undefined;
   readonly plan?: Plan | undefined;
-  /** The command that judges the history again, or repeats the run. */
+  /** The command that repeats the check or the run. */
   readonly again: string;
-  /** Notes of reading and judging. */
+  /** The notes from reading and checking the history. */
   readonly notes?: readonly string[];
 }

@@ -1,24 +1,24 @@
-/** Links between the files of a run that a browser can show. Pure. */
+/** Renders the navigation links between a run's files. */
 import { type Html, html } from './html.ts';
 
-/** Paths in the folder of the run, each with the text of its link. */
+/** The paths within a run directory, each with its link text. */
 export const LINKS = [
   ['report.html', 'report'],
   ['history.check.html', 'latest check'],
-  ['shrunk/diagram.svg', 'made small'],
+  ['shrunk/diagram.svg', 'shrunk run'],
   ['throughput.svg', 'throughput'],
   ['history.jsonl', 'history'],
-  ['results.json', 'figures'],
+  ['results.json', 'results'],
   ['plan.json', 'plan'],
-  ['nodes', 'logs of the nodes'],
+  ['nodes', 'node logs'],
 ] as const;
 
 export type RunFile = (typeof LINKS)[number][0];
 
-/** `here`: the page on which the links stand. */
+/** Renders the links for the page `here`. */
 export function runLinks(there: readonly string[], here: RunFile): Html {
   const shown = LINKS.filter(([path]) => path === here || there.includes(path));
-  return html`<nav aria-label="Of this run" data-here="${here}">
+  return html`<nav aria-label="Files of this run" data-here="${here}">
     ${shown.map(([path, text]) => (path === here ? html`<b aria-current="page">${text}</b> ` : html`<a href="${path}">${text}</a> `))}
   </nav>`;
 }

@@ -26,7 +26,7 @@ function input(verdict: VerdictDocument, more: Partial<ReportInput> = {}): Repor
   return { name: 'a run', history, samples, verdict, again: 'hermes fuzz --seed 7', ...more };
 }
 
-/** Asked a millisecond before; a process for each. */
+/** Adds an invocation one millisecond before a completion, on its own process. */
 function withInvocation(end: HistoryEvent, i: number): HistoryEvent[] {
   const { f, key, value, node, time } = end;
   const of = { index: 2 * i, process: i, f, key, value, node };
@@ -38,7 +38,7 @@ function withInvocation(end: HistoryEvent, i: number): HistoryEvent[] {
 
 const EMPTY = new Set(['meta', 'br']);
 
-/** Throws unless every element ends where it must. Scripts and styles aside. */
+/** Returns the element names, ignoring scripts and styles. Throws if the tags are not balanced. */
 function elements(page: string): string[] {
   const open: string[] = [];
   const names: string[] = [];
@@ -58,7 +58,7 @@ function elements(page: string): string[] {
 
 const HOSTILE = `</script><script>alert(1)</script><img src=x onerror=alert(1)>"'&`;
 
-/** c1 reads `value` although `write 9` had ended before. */
+/** Returns a history in which c1 reads `value` after `write 9` has completed. */
 function stale(value: string, more: Partial<HistoryEvent> = {}): HistoryEvent[] {
   const rows: [number, HistoryEvent['type'], string, HistoryEvent['value'], number][] = [
     [0, 'invoke', 'write', value, 1],
@@ -93,7 +93,7 @@ const INVALID: VerdictDocument = {
   ],
 };
 
-test('says in words what was found, and holds every part', () => {
+test('states the verdict and includes every section', () => {
   const page = runPage(input(VALID));
   const names = elements(page);
   expect(page).toContain('valid: 2,000 operations on 10 keys are linearizable');
@@ -108,7 +108,7 @@ test('says in words what was found, and holds every part', () => {
   expect(page.split('<script>')[0]).not.toMatch(/NaN|undefined|Infinity|\[object/);
 });
 
-test('a node that says nothing shows no lease', () => {
+test('draws no lease while a node is unresponsive', () => {
   const { samples } = figureInput();
   const lease = { time: 0, type: 'lease', node: 'n2', held: true };
   const page = runPage(input(VALID, { samples: [lease, ...samples] }));
@@ -118,7 +118,7 @@ test('a node that says nothing shows no lease', () => {
   expect(drawn.map(([, , w]) => Math.round((Number(w) * 60) / plot))).toEqual([21, 20]);
 });
 
-test('asks the network for nothing, and lets no other script run', () => {
+test('makes no network requests and allows no other script', () => {
   const page = runPage(input(VALID));
   expect(page).not.toMatch(/\b(src|href)=/);
   const [, script = ''] = /<script>([\s\S]*)<\/script>/.exec(page) ?? [];
@@ -131,17 +131,17 @@ test('asks the network for nothing, and lets no other script run', () => {
   );
 });
 
-test('of a large history only the evidence is drawn, and the page says so', () => {
+test('draws only the evidence of a large history and says so', () => {
   const history = { header: { hermes: 1 } as const, events: stale('x'), nemesis: [] };
   const page = runPage(input(INVALID, { history, samples: [], evidenceOnly: true }));
   expect(page).toContain('the history is large');
   expect(page).toMatch(/class="op strong[^"]* marked/);
-  // These would count and order operations that are not here.
+  // These sections need the complete history.
   for (const part of ['The run over time', '<h2>Operations', 'class="steps"'])
     expect(page).not.toContain(part);
 });
 
-test('an invalid history: the window, a row per process, the operation that cannot be placed', () => {
+test("draws an invalid history's window with a row per process and marks the non-linearizable operation", () => {
   const history = { header: { hermes: 1 } as const, events: stale('x'), nemesis: [] };
   const page = runPage(input(INVALID, { history, samples: [] }));
   elements(page);
@@ -174,7 +174,7 @@ test('an invalid history: the window, a row per process, the operation that cann
   expect(Number(read?.[2])).toBeCloseTo(Number(first?.[2]), 0);
 });
 
-test('values of a history are text wherever they stand', () => {
+test('escapes history values everywhere', () => {
   const events = stale(HOSTILE, { node: HOSTILE });
   const nemesis = figureInput().history.nemesis.map((event) => ({
     ...event,
@@ -205,7 +205,7 @@ test('values of a history are text wherever they stand', () => {
   expect(page).not.toMatch(/<[^>]*onerror=/);
 });
 
-test('unknown, transactions, logs and nothing at all', () => {
+test('renders unknown verdicts, transactions, logs and empty histories', () => {
   const unknown = {
     ...VALID,
     valid: 'unknown',
@@ -245,7 +245,7 @@ test('unknown, transactions, logs and nothing at all', () => {
 test.each([
   ['without times', 0],
   ['with a logical clock', 1],
-])('a history %s is shown in the order of its events', (_, tick) => {
+])('shows a history %s in event order', (_, tick) => {
   const events = stale('4').map((event) => ({ ...event, time: tick * event.index }));
   const history = { header: { hermes: 1 } as const, events, nemesis: [] };
   const page = runPage(input(INVALID, { history, samples: [] }));
@@ -260,7 +260,7 @@ test.each([
   expect(timed).toContain('milliseconds since the first operation');
 });
 
-test('a drawing explains the signs that stand in it, and no others', () => {
+test('includes only the symbols that a chart uses in its legend', () => {
   const history = { header: { hermes: 1 } as const, events: stale('4'), nemesis: [] };
   const page = runPage(input(INVALID, { history, samples: [] }));
   expect(page).toContain('✘ it cannot be placed');
@@ -268,7 +268,7 @@ test('a drawing explains the signs that stand in it, and no others', () => {
   expect(page).not.toContain('the node holds a lease');
 });
 
-test('the size does not follow the number of operations', () => {
+test('keeps the page size independent of the number of operations', () => {
   const events = (n: number): HistoryEvent[] =>
     Array.from({ length: 2 * n }, (_, i) => ({
       index: i,
@@ -290,7 +290,7 @@ test('the size does not follow the number of operations', () => {
   expect(size(100_000)).toBeLessThan(600e3);
 });
 
-test('nor does that of an invalid one, however wide, long and wordy it is', () => {
+test('bounds the page size of an invalid history with many processes, operations and long values', () => {
   const word = (n: number): string => `${n}-${'word '.repeat(200)}`;
   const events = Array.from({ length: 20_000 }, (_, i): HistoryEvent => {
     const n = i >> 1;
@@ -308,7 +308,7 @@ test('nor does that of an invalid one, however wide, long and wordy it is', () =
   expect(page.length).toBeLessThan(1e6);
 });
 
-test('the head says what ran, by which seed, and when, as people say it', () => {
+test('shows the system, seed and date in the header', () => {
   const { history } = input(VALID);
   const header = { hermes: 1, seed: 7, nodes: ['n1', 'n2'], bug: 'read-while-invalid' } as const;
   const run = { history: { ...history, header }, name: '20261219T045732Z-7' };
@@ -318,7 +318,7 @@ test('the head says what ran, by which seed, and when, as people say it', () => 
   expect(runPage(input(VALID, { ...run, name: 'mine.jsonl' }))).toContain('seed 7 · mine.jsonl');
 });
 
-test('an impossible answer is marked over the whole height of the time axis', () => {
+test('marks an anomalous response with a full-height line', () => {
   const { history } = input(VALID);
   const wrong = history.events.find(({ type }) => type === 'invoke')!;
   const anomaly = { type: 'nonlinearizable', key: wrong.key, operations: [wrong.index], why: '' };

@@ -1,12 +1,15 @@
-/** What the page of a check draws: the whole history, read again, or of a large one only what the verdict names. */
+/**
+ * Chooses the history that a check's report shows: all of it, or for a large one only the operations cited by the
+ * verdict.
+ */
 import { readToJudge } from '../../checkers/analyze/check-events.ts';
 import type { FileReport } from '../../checkers/analyze/check-argument.ts';
 import type { ReportInput } from './report-input.ts';
 
-/** Reading more than this again, as objects, takes many times as long as the check. */
+/** Above these limits, rereading the history as objects takes many times longer than the check. */
 const MOST = { operations: 200_000, bytes: 100e6 };
 
-/** `bytes`: the size of the file. */
+/** Loads the history to show. `bytes` is the size of its file. */
 export async function shownHistory(
   { job, checked }: Pick<FileReport, 'job' | 'checked'>,
   bytes: number,

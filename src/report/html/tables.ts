@@ -1,4 +1,4 @@
-/** The tables of a page: faults, operations, errors, nodes. Pure. */
+/** Renders the tables of a report: faults, operations, errors and nodes. */
 import { count, duration, plural } from '../../base/figures.ts';
 import { within } from '../../base/within.ts';
 import type { PropertyResult } from '../../checkers/verdict.ts';
@@ -10,12 +10,12 @@ import { type Html, type Part, html } from './html.ts';
 import { quantile } from './latencies.ts';
 import { type Operation, outcomeName } from './operations.ts';
 
-/** Rows of a table that are shown. Of the others only the number is given. */
+/** The maximum number of rows in a table. The rest are only counted. */
 const MOST_ROWS = 500;
 
 interface Column {
   readonly name: string;
-  /** True: aligned to the right. */
+  /** Whether the column is numeric and thus right-aligned. */
   readonly figures?: boolean;
 }
 
@@ -49,11 +49,11 @@ export function table(
         )}
       </tbody>
     </table>
-    ${left > 0 && html`<p class="soft">and ${count(left)} more; results.json has them all</p>`}
+    ${left > 0 && html`<p class="soft">and ${count(left)} more; see results.json</p>`}
   </div>`;
 }
 
-/** The result of each property, with its numbers. */
+/** Renders each property's result and counts. */
 export function propertiesTable(properties: readonly PropertyResult[] = []): Html | undefined {
   if (properties.length === 0) return undefined;
   const rows = properties.map(({ name, valid, demands, figures }) => [
@@ -63,11 +63,11 @@ export function propertiesTable(properties: readonly PropertyResult[] = []): Htm
   ]);
   return html`<section>
     <h2>Properties</h2>
-    ${table([{ name: 'property' }, { name: 'demands' }, { name: 'what was counted' }], rows)}
+    ${table([{ name: 'property' }, { name: 'requirement' }, { name: 'counts' }], rows)}
   </section>`;
 }
 
-/** The faults: what they did, and how soon all nodes served again. */
+/** Renders the faults with their effects and recovery times. */
 export function faultsTable(faults: readonly FaultResult[]): Html | undefined {
   if (faults.length === 0) return undefined;
   const seconds = (ms: number | null): string => (ms === null ? '' : (ms / 1000).toFixed(3));
@@ -79,23 +79,24 @@ export function faultsTable(faults: readonly FaultResult[]): Html | undefined {
       error === undefined ? text : `${text}: ${error}`,
       seconds(startMs),
       startMs === null || stopMs === null ? '' : duration(stopMs - startMs),
-      startMs === null ? 'never begun' : bitten ? 'yes' : 'no',
+      startMs === null ? 'never started' : bitten ? 'yes' : 'no',
       did.join(', '),
       gapMs === null ? '' : duration(gapMs),
-      recoveryMs === null ? 'not seen' : recoveryMs === 0 ? 'at once' : duration(recoveryMs),
+      recoveryMs === null ? 'not observed' : recoveryMs === 0 ? 'immediate' : duration(recoveryMs),
     ];
   });
   return html`<section>
     <h2>Faults</h2>
-    ${table([{ name: '', figures: true }, { name: 'fault' }, { name: 'from, s', figures: true }, { name: 'for', figures: true }, { name: 'bit' }, { name: 'what it did' }, { name: 'longest gap', figures: true }, { name: 'all served after', figures: true }], rows)}
+    ${table([{ name: '', figures: true }, { name: 'fault' }, { name: 'start (s)', figures: true }, { name: 'duration', figures: true }, { name: 'took effect' }, { name: 'effects' }, { name: 'outage', figures: true }, { name: 'recovery', figures: true }], rows)}
     <p class="soft">
-      Gap: the longest time for which clients of running nodes got nothing while the fault was on or
-      because of it. Faults that are on together share what clients saw.
+      The outage is the longest time in which clients of running nodes got no response, during or
+      because of the fault. Overlapping faults share their outages. Recovery is the time until all
+      nodes served requests again.
     </p>
   </section>`;
 }
 
-/** Operations by kind and outcome. If the history has times, with latencies of those that were answered. */
+/** Renders the operation counts by type and outcome, with latencies if the history has timestamps. */
 export function operationsTable(operations: readonly Operation[], timed: boolean): Html {
   const make = () => ({ counts: { ok: 0, mismatch: 0, fail: 0, info: 0 }, ms: [] as number[] });
   const kinds = new Map<string, ReturnType<typeof make>>();
@@ -116,20 +117,21 @@ export function operationsTable(operations: readonly Operation[], timed: boolean
     const numbers = Object.values(counts).map(count);
     return [f, ...numbers, ...(timed ? [at(0.5), at(0.99), at(1)] : [])];
   });
-  const latencies = timed ? ['median', '99 %', 'slowest'] : [];
+  const latencies = timed ? ['median', 'p99', 'max'] : [];
   const figures = ['ok', 'mismatch', 'fail', 'info', ...latencies];
   return html`<section>
     <h2>Operations</h2>
     ${table([{ name: 'kind' }, ...figures.map((name) => ({ name, figures: true }))], rows)}
     <p class="soft">
-      ok: it happened. mismatch: a compare-and-set that met another value, judged as a read of it.
-      fail: it did not happen. info: nobody knows; it may have happened at any later time, or never.
-      ${timed && 'Latencies of ok and mismatch.'}
+      An ok operation took effect, and a failed one did not. A mismatch is a compare-and-set that
+      found a different value; it is checked as a read of that value. An info operation is
+      indeterminate: it may have taken effect at any later time, or never.
+      ${timed && 'Latencies cover ok and mismatch.'}
     </p>
   </section>`;
 }
 
-/** Error texts with their number, the most frequent first. */
+/** Renders the error messages with their counts, most frequent first. */
 export function errorsTable(operations: readonly Operation[]): Html | undefined {
   const errors = new Map<string, { n: number; example: number }>();
   for (const { invoke, end } of operations) {
@@ -142,12 +144,12 @@ export function errorsTable(operations: readonly Operation[]): Html | undefined 
     .toSorted(([, a], [, b]) => b.n - a.n)
     .map(([text, { n, example }]) => [count(n), text, `event ${example}`]);
   return html`<section>
-    <h2>Errors that clients were told</h2>
-    ${table([{ name: 'times', figures: true }, { name: 'error' }, { name: 'for example' }], rows)}
+    <h2>Client errors</h2>
+    ${table([{ name: 'count', figures: true }, { name: 'error' }, { name: 'example' }], rows)}
   </section>`;
 }
 
-/** For each node: its answers, how long it did not serve, its last view, how often its process ended. */
+/** Renders each node's response count, downtime, last view and number of exits. */
 export function nodesTable(series: RunSeries, samples: readonly Sample[]): Html | undefined {
   if (series.nodes.length === 0) return undefined;
   const rows = series.nodes.map((node) => {
@@ -161,15 +163,13 @@ export function nodesTable(series: RunSeries, samples: readonly Sample[]): Html 
     return [
       node,
       count(Math.round(answered)),
-      of('state').length === 0
-        ? ''
-        : `${duration(outNs / 1e6)} in ${plural(out.length, 'stretch', 'stretches')}`,
+      of('state').length === 0 ? '' : `${duration(outNs / 1e6)} in ${plural(out.length, 'outage')}`,
       typeof view === 'number' ? String(view) : '',
       count(of('exit').length),
     ];
   });
   return html`<section>
     <h2>Nodes</h2>
-    ${table([{ name: 'node' }, { name: 'answered', figures: true }, { name: 'did not serve', figures: true }, { name: 'last view', figures: true }, { name: 'process ended', figures: true }], rows)}
+    ${table([{ name: 'node' }, { name: 'responses', figures: true }, { name: 'unavailable', figures: true }, { name: 'last view', figures: true }, { name: 'process exits', figures: true }], rows)}
   </section>`;
 }

@@ -1,4 +1,4 @@
-/** The head of a page: the verdict in plain words, how sure it is, and what was run. Pure. */
+/** Renders the header of a report: the verdict, what it means, and what was run. */
 import { pasteable } from '../../base/pasteable.ts';
 import { count, duration, plural } from '../../base/figures.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
@@ -15,7 +15,7 @@ import { type Html, html } from './html.ts';
 import type { ReportInput } from './report-input.ts';
 import { runLinks } from './run-links.ts';
 
-/** One line: `valid: 2,000 operations on 10 keys are linearizable`. */
+/** Formats the verdict as one line, such as `valid: 2,000 operations on 10 keys are linearizable`. */
 export function verdictWords(verdict: VerdictDocument): string {
   switch (verdict.valid) {
     case true:
@@ -27,11 +27,11 @@ export function verdictWords(verdict: VerdictDocument): string {
       return `invalid: ${first === undefined ? 'an anomaly' : headline(first)}${more}`;
     }
     case 'unknown':
-      return `unknown: ${(verdict.why ?? verdict.reason ?? 'it could not be judged').split(/[.:;] /)[0]}`;
+      return `unknown: ${(verdict.why ?? verdict.reason ?? 'the check was inconclusive').split(/[.:;] /)[0]}`;
   }
 }
 
-/** Everything above the drawing. */
+/** Renders everything above the charts. */
 export function verdictSection(input: ReportInput): Html {
   const { verdict, notes = [], links, evidenceOnly } = input;
   const { sign, tone } = signOf(verdict.valid);
@@ -50,16 +50,16 @@ export function verdictSection(input: ReportInput): Html {
             <dd>${text}</dd>`,
       )}
     </dl>
-    <h3>Again</h3>
+    <h3>Reproduce</h3>
     <pre>${pasteable(input.again)}</pre>
   </header>`;
 }
 
 function notDrawn({ valid }: VerdictDocument): string {
-  return `the history is large: its operations are not on this page${valid === false ? ', but for those that show what is wrong' : ''}`;
+  return `the history is large, so this page omits its operations${valid === false ? ', except those that show the anomaly' : ''}`;
 }
 
-/** The system, the seed and the date: `hermes, 3 nodes · seed 7 · Saturday 19 December 2026, 04:57 UTC`. */
+/** Formats the system, seed and date, such as `hermes, 3 nodes · seed 7 · Saturday 19 December 2026, 04:57 UTC`. */
 export function aboutText({ name, plan, history: { header } }: ReportInput): string {
   const { nodes = header['nodes'], seed = header['seed'], bugs = [header['bug']] } = plan ?? {};
   const planted = bugs.filter((bug) => typeof bug === 'string').join(', ');
@@ -73,7 +73,7 @@ export function aboutText({ name, plan, history: { header } }: ReportInput): str
   return parts.filter((part) => typeof part === 'string').join(' · ');
 }
 
-/** When a run began, from the name of its folder: `20261219T045732Z-7`. */
+/** Formats a run's start time from its directory name, such as `20261219T045732Z-7`. */
 export function dateOf(name: string): string | undefined {
   const stamp = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z/.exec(name);
   if (stamp === null) return undefined;
@@ -88,18 +88,18 @@ const DATE = new Intl.DateTimeFormat('en-GB', {
   timeZone: 'UTC',
 });
 
-/** Explains the verdict to those who do not know the terms. */
+/** Explains the verdict for readers who do not know the terminology. */
 function meaning(verdict: VerdictDocument): string {
   const { valid, weak, consistency, onlyProperties, ops, reason } = verdict;
   if (valid === 'unknown')
-    return `This is neither a pass nor a failure${reason === undefined ? '' : ` (${reason})`}: what was recorded does not decide the question, or could not be judged within the limits.`;
+    return `This is neither a pass nor a failure${reason === undefined ? '' : ` (${reason})`}: the history is inconclusive or could not be checked within the limits.`;
   if (valid === false)
-    return 'What clients saw contradicts what the system promises. The evidence below suffices to show it.';
+    return 'The history violates the guarantees of the system. The evidence below is sufficient to show this.';
   if (weak === true)
-    return 'Nothing contradicts the promise, but little was seen that could have: no violation could even be planted.';
+    return 'No violation was found, but the test was weak: the history has too little data for the self-check to inject one.';
   return consistency !== undefined || onlyProperties === true || ops === 0
-    ? 'Nothing that clients saw contradicts what the system promises.'
-    : 'There is an order of all operations, each at one moment between its call and its answer, in which every answer is right: clients cannot tell the replicas from one copy.';
+    ? 'The history is consistent with the guarantees of the system.'
+    : 'The operations can be ordered so that each takes effect between its invocation and its response and every result is correct. Clients cannot distinguish the replicas from a single copy.';
 }
 
 function facts({ name, verdict, plan, results, history: { header } }: ReportInput): Line[] {
@@ -109,9 +109,9 @@ function facts({ name, verdict, plan, results, history: { header } }: ReportInpu
     ['checked', `${checkMs === null ? '' : `in ${duration(checkMs)} by `}${checker}`],
     ...modelLines(consistency),
     [
-      'power',
+      'self-check',
       power &&
-        `${count(power.found)} of ${count(power.planted)} violations planted into copies of this history were found`,
+        `detected ${count(power.found)} of ${count(power.planted)} violations injected into copies of this history`,
     ],
     ...(plan === undefined ? [['workload', header.workload] as const] : planFacts(plan)),
     ...(results === undefined ? [] : runFacts(results)),
@@ -120,24 +120,24 @@ function facts({ name, verdict, plan, results, history: { header } }: ReportInpu
 
 function runFacts(results: Results): Line[] {
   const { outcomes, durationMs, interrupted, epochs, skipped, notes } = results;
-  const cut = interrupted ? '; cut short on request' : '';
+  const cut = interrupted ? '; interrupted by the user' : '';
   return withText([
     ['caveat', results.caveat],
     ...logRows(results),
     ['clients', `${outcomeTexts(outcomes).join(', ')} in ${duration(durationMs)}${cut}`],
-    ['seen', seenText(results)],
+    ['observed', seenText(results)],
     ['at the end', judgedLateText(results)],
     ['served', servedText(results)],
     ['views', epochs === null ? undefined : `epoch ${epochs.first} to ${epochs.last}`],
     ['leaders', leadersText(results)],
     ...skipped.map(({ kind, reason }): Line => ['skipped', `${kind}: ${reason}`]),
-    ...notes.map((note): Line => ['noted', note]),
+    ...notes.map((note): Line => ['note', note]),
   ]);
 }
 
 function planFacts(plan: Plan): Line[] {
   const { system, protocol, bugs, nodes, runtime, workload, clients, seed, commit } = plan;
-  const planted = bugs.length > 0 ? ` with planted ${bugs.join(', ')}` : '';
+  const planted = bugs.length > 0 ? ` with injected ${bugs.join(', ')}` : '';
   return [
     [
       'system',

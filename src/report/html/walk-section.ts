@@ -1,8 +1,7 @@
 /**
- * Shows in steps how far the operations can be ordered: the states that are possible after each answer, the orders that
- * lead there, and what each running operation would do if it came next. The last step is the answer that no order
- * explains. A script of the page shows one step at a time and marks its operations in the drawing; without it all steps
- * are visible. Pure.
+ * Renders the longest linearizable prefix step by step: the possible states after each response, the orders that lead
+ * to them, and the effect that each pending operation would have. The last step is the response that no order explains.
+ * The page's script shows one step at a time and highlights its operations; without it, all steps are visible.
  */
 import { plural } from '../../base/figures.ts';
 import type { AnomalyWalk } from '../../checkers/walk-anomaly.ts';
@@ -10,10 +9,10 @@ import type { Next, Standing, Walk, Way } from '../../checkers/walk.ts';
 import { type Html, html } from './html.ts';
 import { answered, asked, type Operation } from './operations.ts';
 
-/** Operations by the event of their invocation. */
+/** The operations by the index of their invocation. */
 type ByEvent = ReadonlyMap<number, Operation>;
 
-/** `all`: the operations of the history; `x`: the place in the drawing of a time of the run, in ns. */
+/** Renders the steps. `all` holds the history's operations, and `x` maps a time in ns to a position in the diagram. */
 export function walkSection(
   walk: AnomalyWalk,
   all: readonly Operation[],
@@ -23,13 +22,13 @@ export function walkSection(
   const by = operationsIn(walk, all);
   const begin = steps[0]?.event;
   return html`<div class="walk">
-    <h3>As far as an order goes</h3>
+    <h3>Longest linearizable prefix</h3>
     <p class="soft">
-      ${walk.through === 'key' ? 'Answers in the order in which they came' : 'The evidence, answer by answer'},
-      and after each all that is possible.
-      ${walk.through === 'evidence' && 'The other operations of the key write nothing that these see.'}
-      ${skipped > 0 && `The ${plural(skipped, 'answer')} before these ${skipped === 1 ? 'has' : 'have'} an order too.`}
-      Point at a bar of the drawing to read what its operation would give at the step that is shown.
+      ${walk.through === 'key' ? 'Each step is a response' : 'Each step is a response from the evidence'},
+      followed by the states that are possible after it.
+      ${walk.through === 'evidence' && 'These operations observe no write by any other operation on the key.'}
+      ${skipped > 0 && `The ${plural(skipped, 'earlier response')} can also be linearized.`} Hover
+      over a bar to see its operation's effect at the current step.
     </p>
     <div class="tools">
       <button type="button" data-by="-1">← back</button
@@ -38,7 +37,7 @@ export function walkSection(
         min="0"
         max="${steps.length}"
         value="${steps.length}"
-        aria-label="Step through the longest prefix that has an order"
+        aria-label="Step through the longest linearizable prefix"
       /><button type="button" data-by="1">next →</button><span class="soft step-count"></span>
     </div>
     <ol class="steps" start="${begin === undefined ? 0 : skipped}">
@@ -72,7 +71,7 @@ function stepItem(step: Standing, soon: number, by: ByEvent, x: (ns: number) => 
     data-running="${next.map((n) => n.event).join(' ')}"
   >
     <p>
-      ${event === undefined ? 'Nothing has been answered yet.' : html`${operationText(event, by)} was answered.`}
+      ${event === undefined ? 'No operation has completed yet.' : html`${operationText(event, by)} completed.`}
       The key ${states.length === 1 ? 'holds' : 'can hold'} ${choice(states)}.
     </p>
     ${event !== undefined && orders(ways, by)}
@@ -92,13 +91,13 @@ function lastItem({ steps, stuck, tried }: Walk, by: ByEvent, x: (ns: number) =>
     data-running="${(steps.at(-1)?.next ?? []).flatMap(({ event }) => (event === stuck ? [] : [event])).join(' ')}"
   >
     <p>
-      <span class="bad">✘</span> ${operationText(stuck, by)} has no place: every order that explains
-      the answers before it leaves ${choice(states)}.
+      <span class="bad">✘</span> ${operationText(stuck, by)} cannot be linearized: every order that
+      explains the earlier responses leaves ${choice(states)}.
     </p>
     <table>
       <thead>
         <tr>
-          <th scope="col">order of what can come before it</th>
+          <th scope="col">possible preceding order</th>
           <th scope="col">the key holds</th>
           <th scope="col">then</th>
         </tr>
@@ -124,43 +123,50 @@ function orders(ways: readonly Way[], by: ByEvent): Html {
       return html`<li>
         ${trail(way, by)} →
         <code>${way.state}</code
-        >${early.length > 0 && html`<span class="soft"> (unanswered as yet: ${listed(early)})</span>`}
+        >${early.length > 0 && html`<span class="soft"> (still pending: ${listed(early)})</span>`}
       </li>`;
     })}
   </ul>`;
 }
 
-/** The end of an order. */
+/** Formats the last few operations of an order. */
 function trail({ last, longer }: Way, by: ByEvent): Html {
   if (last.length === 0) return html`<span class="soft">nothing yet</span>`;
   return html`${longer && '… '}${last.map((event) => briefly(event, by)).join(', ')}`;
 }
 
-/** `would make 4 into 5; cannot come while it holds 9`. */
+/**
+ * Describes a pending operation's possible effects, such as `would change 4 to 5; is impossible while the key holds 9`.
+ */
 function prospects({ gives, never, done }: Next): Html {
   const changes = gives.filter(([from, to]) => from !== to);
   const fits = gives.filter(([from, to]) => from === to).map(([from]) => from);
   const parts: Html[] = [
-    ...changes.map(([from, to]) => html`would make <code>${from}</code> into <code>${to}</code>`),
-    ...(fits.length > 0 ? [html`<span class="good">fits</span> ${choice(fits)}`] : []),
-    ...(never.length > 0
-      ? [html`<span class="bad">cannot come</span> while the key holds ${choice(never)}`]
+    ...changes.map(([from, to]) => html`would change <code>${from}</code> to <code>${to}</code>`),
+    ...(fits.length > 0
+      ? [html`<span class="good">is consistent with</span> ${choice(fits)}`]
       : []),
-    ...(done ? [html`has taken effect in some of the orders`] : []),
+    ...(never.length > 0
+      ? [html`<span class="bad">is impossible</span> while the key holds ${choice(never)}`]
+      : []),
+    ...(done ? [html`has already taken effect in some orders`] : []),
   ];
   return html`<span class="soft">${parts.map((part, i) => html`${i > 0 && '; '}${part}`)}</span>`;
 }
 
-/** What was possible before and after the operation's answer, for the text of its bar. Undefined: it is in no step. */
+/**
+ * Describes the possible states before and after an operation's response, for its tooltip. Returns undefined if it is
+ * not part of a step.
+ */
 export function outlook(event: number, { steps, stuck, tried }: Walk): string | undefined {
   if (event === stuck) {
     const states = [...new Set(tried.map(({ state }) => state))];
-    return `Every order of the others leaves ${states.join(' or ')}: there it cannot be answered so`;
+    return `Every order of the other operations leaves ${states.join(' or ')}, so this result is impossible`;
   }
   const at = steps.findIndex((step) => step.event === event);
   const [before, after] = [steps[at - 1], steps[at]];
   if (before === undefined || after === undefined) return undefined;
-  return `Before its answer the key could hold ${before.states.join(' or ')}, after it ${after.states.join(' or ')}`;
+  return `The key could hold ${before.states.join(' or ')} before this response and ${after.states.join(' or ')} after it`;
 }
 
 function choice(states: readonly string[]): Html {

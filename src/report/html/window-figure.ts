@@ -1,7 +1,6 @@
 /**
- * The time around an anomaly, drawn to scale: a row for each process, a bar for each operation from its invocation to
- * its answer, open to the right if the outcome is unknown. Around the evidence are other operations on the key. Each
- * bar says on hover or focus what was asked and answered. Pure.
+ * Draws the time around an anomaly to scale. Each process has a row, and each operation has a bar from invocation to
+ * response, open-ended if it is indeterminate. Other operations on the key provide context, and each bar has a tooltip.
  */
 import { duration } from '../../base/figures.ts';
 import type { HistoryEvent } from '../../history/event.ts';
@@ -20,15 +19,15 @@ const LEFT = 118;
 const RIGHT = 16;
 const PLOT = WIDTH - LEFT - RIGHT;
 const ROW = 36;
-/** Widths of a letter: names here are mostly digits, which are wide. */
+/** The character widths for regular and bold text. Labels are mostly digits, which are wide. */
 const LETTER = 6.7;
 const BOLD = 7.5;
 
-/** What the drawing needs beside its window. */
+/** The context that the diagram needs in addition to its window. */
 export interface Around {
-  /** Faults of the whole run. */
+  /** The faults of the whole run. */
   readonly faults: readonly FaultSpan[];
-  /** False: the history has no times, and the number of an event stands for its time, in ms. */
+  /** Whether the history has timestamps. If not, event indices serve as times in ms. */
   readonly timed: boolean;
   readonly remark?: Remark;
 }
@@ -42,15 +41,14 @@ interface View {
   readonly bottom: number;
 }
 
-/** The x of a time in the drawing. */
+/** Returns the function that maps a time to an x coordinate. */
 export function windowScale({ fromNs, toNs }: Window): (ns: number) => number {
   return (ns) => LEFT + (PLOT * (ns - fromNs)) / (toNs - fromNs);
 }
 
-/** A further sentence on an operation. */
+/** Returns an additional sentence for an operation's tooltip. */
 export type Remark = (event: number) => string | undefined;
 
-/** The drawing. */
 export function windowFigure(
   window: Window,
   { faults, timed, remark = () => undefined }: Around,
@@ -75,7 +73,7 @@ export function windowFigure(
   return trusted(lines.join('\n'));
 }
 
-/** A column behind all rows, at the operation that no order explains. */
+/** Highlights the time span of the non-linearizable operation across all rows. */
 function here({ invoke, end }: WindowOperation, { x, window, bottom }: View): string[] {
   const from = Math.max(LEFT, x(invoke.time));
   const width = Math.max(10, x(Math.min(end?.time ?? window.toNs, window.toNs)) - from);
@@ -87,25 +85,25 @@ function here({ invoke, end }: WindowOperation, { x, window, bottom }: View): st
 const bar26 = (classes: string): string =>
   `<g class="op ${classes}"><rect x="1" y="1" width="24" height="10" rx="2"/></g>`;
 
-/** The legend of the bars; `walked`: the page has steps that go through the window. */
+/** Renders the legend. Set `hasSteps` if the page can step through the window. */
 export function windowKey({ operations, hidden }: Window, walked: boolean): Html {
   const has = (role: WindowOperation['role']): boolean =>
     operations.some((o) => o.role === role && !o.marked);
   const open = ({ end, role }: WindowOperation): boolean =>
     role !== 'optional' && (end === undefined || end.type === 'info');
   const signs: (Sign | false)[] = [
-    operations.some(({ marked }) => marked) && [bar26('marked'), '✘ it cannot be placed'],
-    has('strong') && [bar26('strong'), 'the rest of the evidence'],
-    has('optional') && [bar26('optional'), 'it may or may not have happened: no order either way'],
-    has('related') && [bar26('related'), '◆ asked for the value that was seen'],
-    operations.some(open) && [bar26('near open'), 'nobody knows how it ended'],
-    (has('near') || hidden > 0) && [bar26('near'), 'what else went on on this key'],
-    walked && [bar26('near running'), 'running at the step that is shown'],
+    operations.some(({ marked }) => marked) && [bar26('marked'), '✘ cannot be linearized'],
+    has('strong') && [bar26('strong'), 'other evidence'],
+    has('optional') && [bar26('optional'), 'indeterminate; neither outcome is linearizable'],
+    has('related') && [bar26('related'), '◆ tried to write the observed value'],
+    operations.some(open) && [bar26('near open'), 'indeterminate'],
+    (has('near') || hidden > 0) && [bar26('near'), 'other operations on this key'],
+    walked && [bar26('near running'), 'pending at the current step'],
   ];
   return keyOf(signs.filter((sign) => sign !== false));
 }
 
-/** The processes in order. */
+/** Returns the distinct processes in sorted order. */
 function processesOf(operations: readonly Operation[]): (number | string)[] {
   return [...new Set(operations.map(({ invoke }) => invoke.process))].toSorted(inOrder);
 }
@@ -114,13 +112,13 @@ function inOrder(a: number | string, b: number | string): number {
   return typeof a === 'number' && typeof b === 'number' ? a - b : String(a) < String(b) ? -1 : 1;
 }
 
-/** The axis: milliseconds since the window begins, with the time of that in the run; or numbers of events. */
+/** Draws the time axis, in ms since the start of the window or in event indices. */
 function grid({ window: { fromNs, toNs }, timed, x, bottom }: View): string[] {
   const begin = timed ? fromNs / 1e6 : Math.ceil(fromNs / 1e6);
   const marks = ticks(toNs / 1e6 - begin, 8).filter((mark) => timed || Number.isInteger(mark));
   const label = timed
-    ? `milliseconds from ${(fromNs / 1e9).toFixed(6)} s after the run began`
-    : 'events, by their numbers: the history has no times of a real clock';
+    ? `milliseconds since ${(fromNs / 1e9).toFixed(6)} s into the run`
+    : 'event index (the history has no real timestamps)';
   return [
     ...marks.flatMap((mark) =>
       timeLine(x((begin + mark) * 1e6), short(timed ? mark : begin + mark), 6, bottom),
@@ -162,10 +160,10 @@ function processRow(process: number | string, row: number, view: View): string[]
   ];
 }
 
-/** The surroundings of a bar: the bars after it in its row, and from where on there is room for a label. */
+/** A bar's position in its row: the bars that follow it, and where there is space for a label. */
 interface Place {
   readonly next: WindowOperation | undefined;
-  /** The next bar that must have a name. */
+  /** The next bar that must be labelled. */
   readonly telling: WindowOperation | undefined;
   readonly y: number;
   readonly free: number;
@@ -179,7 +177,7 @@ function bar(
   const open = o.end === undefined || o.end.type === 'info';
   const endNs = open ? window.toNs : Math.min(o.end?.time ?? window.toNs, window.toNs);
   const from = Math.max(LEFT, x(o.invoke.time));
-  // Bars of the evidence stay visible on a long axis too.
+  // Evidence bars get a larger minimum width so that they stay visible on a long axis.
   const least = o.marked ? 10 : o.role === 'near' ? 3 : 7;
   const width = Math.max(least, Math.min(WIDTH - RIGHT, x(endNs)) - from);
   const letters = (before: WindowOperation | undefined): number => {
@@ -205,15 +203,15 @@ function nameOf(o: WindowOperation): string {
   return `${o.marked ? '✘ ' : o.role === 'related' ? '◆ ' : ''}${asked(o)} → ${answered(o)}`;
 }
 
-/** The x where the name begins: that of the bar, or less where the name would leave the drawing at the right. */
+/** Returns the x coordinate of a label: that of its bar, shifted left if it would overflow the right edge. */
 function nameBegin(o: WindowOperation, x: View['x']): number {
   const width = o.marked ? Math.min(nameOf(o).length, 26) * BOLD : 0;
   return Math.min(x(o.invoke.time), WIDTH - RIGHT - width);
 }
 
 /**
- * The operation that no order explains always has a name. Others of the evidence have one up to the next of them, the
- * rest where there is room.
+ * Fits a label. The non-linearizable operation is always labelled, other evidence is labelled up to the next piece of
+ * evidence, and the remaining bars only where there is space.
  */
 function labelOf(
   { role, marked }: WindowOperation,
@@ -229,12 +227,12 @@ function labelOf(
 
 const ROLES: Readonly<Record<WindowOperation['role'], string>> = {
   strong: '. Part of the evidence',
-  optional: '. It may or may not have happened; there is no order either way',
-  related: '. It asked for the value that was seen',
+  optional: '. It is indeterminate, and neither outcome is linearizable',
+  related: '. It tried to write the observed value',
   near: '',
 };
 
-/** Everything that is known of an operation, in words. */
+/** Returns an operation's tooltip. */
 function described(o: WindowOperation, timed: boolean, more?: string): string {
   const { invoke, end } = o;
   const at = ({ time, index }: HistoryEvent): string =>
@@ -243,9 +241,9 @@ function described(o: WindowOperation, timed: boolean, more?: string): string {
     end === undefined || !timed ? '' : ` (${duration((end.time - invoke.time) / 1e6)})`;
   const took =
     end === undefined
-      ? `from ${at(invoke)}, no answer`
+      ? `from ${at(invoke)}, no response`
       : `from ${at(invoke)} to ${at(end)}${lasted}`;
-  const role = o.marked ? '. It cannot be placed' : ROLES[o.role];
+  const role = o.marked ? '. It cannot be linearized' : ROLES[o.role];
   const who = `process ${invoke.process}${invoke.node === undefined ? '' : ` on ${invoke.node}`}`;
   return `event ${invoke.index}, ${who}: ${asked(o)} → ${answered(o)}, ${took}${role}.${more === undefined ? '' : ` ${more}.`}`;
 }

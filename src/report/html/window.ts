@@ -1,33 +1,33 @@
-/** What is drawn of an anomaly: its evidence, and what else went on then on the key. Pure. */
+/** Selects the operations to draw for an anomaly: its evidence and the concurrent operations on the same key. */
 import type { Anomaly } from '../../checkers/verdict.ts';
 import type { Operation } from './operations.ts';
 
-/** What is drawn of an anomaly. */
+/** The time window and operations drawn for an anomaly. */
 export interface Window {
   /**
-   * `strong`: needed to show the anomaly. `optional`: part of the evidence that may not have happened. `related`: tried
-   * to write the value that the impossible operation saw. `near`: the rest.
+   * The operations and their roles. A `strong` one is needed to show the anomaly, an `optional` one is indeterminate
+   * evidence, a `related` one tried to write the observed value, and a `near` one is context.
    */
   readonly operations: readonly WindowOperation[];
   readonly fromNs: number;
   readonly toNs: number;
-  /** Operations of the key in this time that are not drawn, for lack of room. */
+  /** The number of operations on the key in this window that were omitted for lack of space. */
   readonly hidden: number;
 }
 
 export interface WindowOperation extends Operation {
   readonly role: 'strong' | 'optional' | 'related' | 'near';
-  /** True: it is the operation that no order explains. */
+  /** Whether this is the operation that cannot be linearized. */
   readonly marked: boolean;
 }
 
-/** The most bars beside the evidence, and the most rows, unless the evidence itself has more. */
+/** The maximum numbers of context operations and of rows. */
 const MOST_NEAR = 150;
 const MOST_ROWS = 24;
 
 /**
- * Undefined: the anomaly names no operations. `all`: every operation of the history; `last`: the one that no order
- * explains.
+ * Selects the window, or returns undefined if the anomaly cites no operations. `last` is the operation that cannot be
+ * linearized.
  */
 export function windowOf(
   anomaly: Pick<Anomaly, 'operations' | 'optional'>,
@@ -57,7 +57,7 @@ export function windowOf(
   );
   const drawn = new Set([...rows].slice(0, MOST_ROWS));
   const shown = nearest.slice(0, MOST_NEAR).filter(({ invoke }) => drawn.has(invoke.process));
-  // An acknowledged operation did happen, although the proof does not need that.
+  // An acknowledged operation took effect, even if the proof does not rely on that.
   const role = ({ invoke: { index }, end }: Operation): WindowOperation['role'] =>
     strong.has(index) || (optional.has(index) && end?.type === 'ok')
       ? 'strong'
@@ -72,12 +72,12 @@ export function windowOf(
   return { operations, fromNs, toNs, hidden: near.length - shown.length };
 }
 
-/** The most operations that are looked for as writers of the value. */
+/** The maximum number of writers of the observed value to include. */
 const MOST_RELATED = 4;
-/** Related operations may make the window at most this many times longer. */
+/** Related operations may extend the window by at most this factor. */
 const STRETCH = 12;
 
-/** True: the operation tried to write the value that `culprit` saw. */
+/** Returns whether an operation tried to write the value that `culprit` observed. */
 function writesSeenBy(culprit: Operation, { invoke }: Operation): boolean {
   const seen = culprit.end?.observed ?? (culprit.end?.f === 'read' ? culprit.end.value : undefined);
   if (seen === undefined || seen === null || Array.isArray(seen)) return false;
@@ -85,7 +85,7 @@ function writesSeenBy(culprit: Operation, { invoke }: Operation): boolean {
   return f === 'cas' && Array.isArray(value) ? value[1] === seen : f !== 'read' && value === seen;
 }
 
-/** The time of the evidence with some margin; that of related operations too, unless it is much longer. */
+/** Returns the time range of the evidence plus a margin, extended to the related operations that are close enough. */
 function boundsOf(
   culprit: Operation,
   evidence: readonly Operation[],

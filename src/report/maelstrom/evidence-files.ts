@@ -1,4 +1,4 @@
-/** Writes anomalies as Maelstrom does: `elle/` for transactions, `linear.svg` for each register. */
+/** Writes anomaly files in Maelstrom's layout: `elle/` for transactions and `linear.svg` for each register. */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { xmlText } from '../../base/xml-text.ts';
@@ -11,7 +11,7 @@ import { windowFigure } from '../html/window-figure.ts';
 import { transactionLines } from '../transaction-text.ts';
 import type { FaultSpan } from './faults.ts';
 
-/** `elle/TYPE.txt` with all anomalies of a type in words, `elle/TYPE/0.svg` with a drawing of each. */
+/** Writes `elle/TYPE.txt`, which explains all anomalies of a type, and a diagram `elle/TYPE/N.svg` for each. */
 export function writeElle(folder: string, evidence: readonly Evidence[]): void {
   const elle = join(folder, 'elle');
   rmSync(elle, { recursive: true, force: true });
@@ -29,10 +29,10 @@ export function writeElle(folder: string, evidence: readonly Evidence[]): void {
   }
 }
 
-/** Height of the title. */
+/** The height of the title. */
 const HEAD = 40;
 
-/** A drawing of the requests around the answer that no order explains. */
+/** Draws the operations around a response that cannot be linearized. */
 export function linearFigure(
   { anomaly, events }: Evidence,
   faults: readonly FaultSpan[],

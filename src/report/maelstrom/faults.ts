@@ -1,17 +1,17 @@
-/** The faults of a recorded test, each with its time, and the links or nodes that it struck. */
+/** A fault of a recorded test, with its time span and the links or nodes that it affected. */
 import type { TestEvent } from '../../maelstrom/history.ts';
 import type { Chart } from '../charts/line-chart.ts';
 
 export interface FaultSpan {
-  /** Decides the colour: `partition`, `kill`, `pause`. */
+  /** The kind (`partition`, `kill` or `pause`), which determines the colour. */
   readonly kind: string;
   readonly name: string;
-  /** Microseconds since the test began. */
+  /** The start time, in µs since the test began. */
   readonly from: number;
   readonly to: number;
-  /** In each pair the first node gets no messages from the second. */
+  /** The cut links. In each pair, the first node receives no messages from the second. */
   readonly links: readonly (readonly [string, string])[];
-  /** Nodes that did not run. */
+  /** The nodes that were killed or paused. */
   readonly nodes: readonly string[];
 }
 
@@ -21,7 +21,7 @@ const ENDS: Readonly<Record<string, string>> = {
   pause: 'resume',
 };
 
-/** What all charts over the time of a test have in common: seconds, and the faults. */
+/** Returns the time axis and fault bands shared by all charts of a test. */
 export function overTest(
   history: readonly TestEvent[],
 ): Pick<Chart, 'x' | 'faults'> & { readonly end: number } {

@@ -1,4 +1,4 @@
-/** The three graphs that every test of Maelstrom has: latencies, their quantiles, and answers per second. */
+/** Draws the three standard charts of a Maelstrom test: raw latencies, latency quantiles and throughput. */
 import type { TestEvent } from '../../maelstrom/history.ts';
 import { roundUp } from '../charts/axis.ts';
 import { type Chart, type Series, chartFile } from '../charts/line-chart.ts';
@@ -6,7 +6,7 @@ import { quantile } from '../html/latencies.ts';
 import { overTest } from './faults.ts';
 import { type Operation, operationsOf } from './operations.ts';
 
-/** Outcomes with their colours, like Maelstrom's: blue, orange, pink. */
+/** The outcomes with Maelstrom's colours: blue, orange and pink. */
 const TYPES = [
   ['ok', 'line'],
   ['info', 'pause'],
@@ -20,10 +20,10 @@ const QUANTILES = [
   [1, 'partition'],
 ] as const;
 
-/** Steps of time in which answers are counted together. */
+/** The number of time buckets. */
 const STEPS = 30;
 
-/** The graphs, by the names of their files. */
+/** Returns the charts by file name. */
 export function graphs(
   workload: string,
   history: readonly TestEvent[],
@@ -51,7 +51,7 @@ export function graphs(
     },
     'latency-quantiles': {
       ...common,
-      title: `${workload}: latencies that a share of all requests did not exceed`,
+      title: `${workload}: latency quantiles`,
       y: 'latency',
       latencies: true,
       series: byF.flatMap(([f, own], shape) => {
@@ -67,8 +67,8 @@ export function graphs(
     },
     rate: {
       ...common,
-      title: `${workload}: answers per second`,
-      y: 'per second',
+      title: `${workload}: throughput`,
+      y: 'operations per second',
       series: byF.flatMap(([f, own], shape) =>
         ofEachType(own, (name, color, some) => {
           const steps = new Map(inSteps(some, ({ invoke, end }) => end ?? invoke, step));
@@ -94,7 +94,7 @@ function ofEachType(
   });
 }
 
-/** Groups the operations by steps of time. Each group has the middle of its step. */
+/** Groups operations into time buckets, each keyed by its midpoint. */
 function inSteps(
   operations: readonly Operation[],
   when: (operation: Operation) => TestEvent,

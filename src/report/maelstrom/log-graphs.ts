@@ -1,4 +1,4 @@
-/** Graphs of append-only logs: how far clients are behind, and what nobody has read yet. */
+/** Draws the charts of the Kafka workload: consumer lag and unseen messages. */
 import type { TestEvent } from '../../maelstrom/history.ts';
 import { within } from '../../base/within.ts';
 import { lagsOf } from '../../maelstrom/judge/realtime-lag.ts';
@@ -7,15 +7,15 @@ import { type LogStep, pollsOf } from '../../maelstrom/workloads/log-steps.ts';
 import { type Point, type Series, chartFile, colorOf } from '../charts/line-chart.ts';
 import { overTest } from './faults.ts';
 
-/** The graphs, by the names of their files. `clients`: number of clients at work at the same time. */
+/** Returns the charts by file name. `clients` is the test's concurrency. */
 export function logGraphs(
   history: readonly TestEvent[],
   clients: number,
 ): ReadonlyMap<string, string> {
   const common = overTest(history);
-  const lag = { title: 'kafka: how far each client is behind', y: 'seconds' };
+  const lag = { title: 'kafka: consumer lag by client', y: 'seconds' };
   const unseen = {
-    title: 'kafka: acknowledged messages that no poll has shown yet',
+    title: 'kafka: acknowledged messages not yet polled',
     y: 'messages',
   };
   return new Map([
@@ -27,7 +27,7 @@ export function logGraphs(
   ]);
 }
 
-/** For each client the largest lag over all logs. */
+/** Returns each client's maximum lag across all logs. */
 function lagSeries(history: readonly TestEvent[], clients: number): Series[] {
   const most = new Map<number, Map<number, number>>();
   for (const { time, process, lag } of lagsOf(history)) {

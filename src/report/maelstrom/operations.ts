@@ -1,13 +1,13 @@
-/** The requests of clients in a test, each with its answer. */
+/** A client request paired with its completion. */
 import type { TestEvent } from '../../maelstrom/history.ts';
 
 export interface Operation {
   readonly invoke: TestEvent;
-  /** Undefined: still open when the test ended. */
+  /** The completion, or undefined if the request was still pending when the test ended. */
   readonly end: TestEvent | undefined;
 }
 
-/** In the order of the requests. */
+/** Returns the operations in invocation order. */
 export function operationsOf(history: readonly TestEvent[]): Operation[] {
   const ends = new Map(history.map((event) => [event.of, event]));
   return history

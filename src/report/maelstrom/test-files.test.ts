@@ -1,4 +1,4 @@
-/** What is written beside the results of a test, from histories made by hand. */
+/** Tests the charts and pages written next to a test's results, using synthetic histories. */
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
@@ -44,7 +44,7 @@ async function write(workload: string, history: readonly TestEvent[]): Promise<v
   await writePictures(folder, options, judged);
 }
 
-test('a register that nobody can explain is drawn in the folder of its key', async () => {
+test("draws a non-linearizable register in its key's directory", async () => {
   const ops: Op[] = [
     [0, 'write', [7, 1], { ok: [7, 1] }],
     [1, 'read', [7, null], { ok: [7, 3] }],
@@ -57,7 +57,7 @@ test('a register that nobody can explain is drawn in the folder of its key', asy
   expect(read('timeline.html')).toMatch(/class="call info"[^>]*>write \[8 1\]</);
 });
 
-test('each kind of request and outcome is in the graphs, and so are faults', async () => {
+test('includes every operation type, outcome and fault in the charts', async () => {
   const ops: Op[] = [
     [0, 'write', [0, 1], { ok: [0, 1] }],
     [1, 'cas', [0, [2, 3]], 'fail'],
@@ -81,7 +81,7 @@ test('each kind of request and outcome is in the graphs, and so are faults', asy
   expect(read('latency-quantiles.svg')).toContain('>cas 0.99<');
 });
 
-test('anomalies of transactions lie in elle/ as text and as drawings, and no older ones', async () => {
+test('writes transactional anomalies to elle/ as text and diagrams, replacing older files', async () => {
   mkdirSync(join(folder, 'elle', 'G0'), { recursive: true });
   const ops: Op[] = [
     [0, 'txn', [['append', 5, 1]], { ok: [['append', 5, 1]] }],
@@ -94,7 +94,7 @@ test('anomalies of transactions lie in elle/ as text and as drawings, and no old
   expect(existsSync(join(folder, 'elle', 'G0'))).toBe(false);
 });
 
-test('a message that a consumer was shown twice is counted', async () => {
+test('counts a message that a consumer received twice', async () => {
   const poll = { ok: [['poll', { k: [[0, 'a']] }]] };
   const ops: Op[] = [
     [0, 'send', [['send', 'k', 'a']], { ok: [['send', 'k', [0, 'a']]] }],

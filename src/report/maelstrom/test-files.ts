@@ -1,4 +1,4 @@
-/** Writes the drawings and pages of a test. */
+/** Writes the charts and pages of a test. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { drawSvg } from '../../base/diagram/draw-svg.ts';
@@ -13,7 +13,7 @@ import { logGraphs } from './log-graphs.ts';
 import { playPage } from './play-page.ts';
 import { timelinePage } from './timeline-page.ts';
 
-/** The most events in the drawing, as in Maelstrom. */
+/** The maximum number of events in the message diagram, as in Maelstrom. */
 const DRAWN = 10_000;
 
 export async function writePictures(
@@ -36,7 +36,7 @@ export async function writePictures(
   writeRegisters(folder, judged, clients);
 }
 
-/** The pages and drawings of each register, in its own folder. */
+/** Writes the timeline and diagram of each register to its own directory. */
 function writeRegisters(folder: string, judged: Judged, clients: number): void {
   const { evidence = [] } = judged;
   for (const { key, history } of registersOf(judged)) {

@@ -1,6 +1,6 @@
 /**
- * A page that shows requests over time: a column for each client, and each request as a box from the question to the
- * answer. Time flows down, a row for each event.
+ * Renders a timeline with a column for each client and a box for each operation, from invocation to completion. Time
+ * runs downwards, one row per event.
  */
 import { count, duration } from '../../base/figures.ts';
 import type { TestEvent } from '../../maelstrom/history.ts';
@@ -10,7 +10,7 @@ import { page } from '../html/page.ts';
 import { cut } from '../../base/cut.ts';
 import { type Operation, operationsOf } from './operations.ts';
 
-/** The most requests on a page: with more it is slow to open. */
+/** The maximum number of operations on a page. More would make it slow to open. */
 const MOST = 10_000;
 const ROW = 17;
 const COLUMN = 128;
@@ -25,7 +25,7 @@ const STYLE = [
 export interface Timeline {
   readonly title: string;
   readonly history: readonly TestEvent[];
-  /** Number of clients at work at the same time. A client that goes on as another process keeps its column. */
+  /** The test's concurrency. A client keeps its column when it continues as a new process. */
   readonly clients: number;
 }
 
@@ -45,9 +45,9 @@ export function timelinePage({ title, history, clients }: Timeline): string {
   };
   const body = html`<h1>${title}</h1>
     <p class="soft">
-      Time flows down, a row per event. Blue: answered. Orange: nobody knows whether it happened.
-      Pink: it did not.
-      ${all.length > MOST && `Of ${count(all.length)} requests the first ${count(MOST)} are here.`}
+      Time runs downwards, one row per event. Blue operations succeeded, orange ones are
+      indeterminate, and pink ones failed.
+      ${all.length > MOST && `Only the first ${count(MOST)} of ${count(all.length)} requests are shown.`}
     </p>
     <div id="timeline" style="width:${COLUMN * columns.length}px;height:${height}px">
       ${columns.map((client) => html`<b style="width:${COLUMN}px">${client} → ${nodes.get(client) ?? ''}</b>`)}
@@ -64,7 +64,7 @@ function box({ invoke, end }: Operation, style: string): Html {
   const value = valueText(end?.type === 'ok' ? end : invoke);
   const took =
     end === undefined
-      ? 'no answer when the test ended'
+      ? 'still pending when the test ended'
       : `${end.type} after ${duration((end.time - invoke.time) / 1e6)}`;
   const why = end?.exception ?? (end?.error === undefined ? '' : JSON.stringify(end.error));
   const title = [

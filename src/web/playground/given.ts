@@ -1,4 +1,4 @@
-/** What somebody drops on the page or pastes into it. */
+/** A file or text that the user dropped or pasted. */
 import { useEffect, useRef } from 'preact/hooks';
 
 export interface Given {
@@ -6,7 +6,7 @@ export interface Given {
   readonly file: Blob;
 }
 
-/** Tells of every file and text, whatever is shown. */
+/** Calls `onFile` for every drop or paste, in any view. */
 export function useGiven(take: (given: Given) => void): void {
   const takeRef = useRef(take);
   useEffect(() => {

@@ -1,4 +1,4 @@
-/** Begins the page; as a worker, which has no document, the judge. */
+/** The entry point. It renders the page, or handles check requests when it runs as a worker. */
 import { render } from 'preact';
 import { listen } from './check/worker.ts';
 import { Page } from './page.tsx';

@@ -1,4 +1,4 @@
-/** The page in a real browser: it judges as the command does, and asks the network for nothing. */
+/** Tests the playground in a real browser: it must agree with `hermes check` and make no network requests. */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -24,7 +24,7 @@ beforeAll(async () => {
 });
 afterAll(async () => browser?.close());
 
-/** What the page says of a file. */
+/** Checks a file in the page and returns the resulting text. */
 async function judged(name: string, buffer: Buffer, flags = ''): Promise<string> {
   await page.getByLabel('Flags').fill(flags);
   await page.locator('input[type=file]').setInputFiles({ name, mimeType: 'text/plain', buffer });
@@ -33,7 +33,7 @@ async function judged(name: string, buffer: Buffer, flags = ''): Promise<string>
   return report.locator('main').innerText();
 }
 
-test('a wrong history is judged as the command judges it, gzipped too', async () => {
+test('reports an invalid history as hermes check does, also when it is gzipped', async () => {
   const file = `${root}histories/examples/write-plus-one.jsonl`;
   const argv = ['bin/run.js', 'check', file, '--json', '--no-page'];
   let printed = '';
@@ -49,10 +49,10 @@ test('a wrong history is judged as the command judges it, gzipped too', async ()
   expect(text).toContain('hermes check mine.jsonl.gz');
 });
 
-/** Steps in words, up to the one that is shown. */
+/** Returns the text of the steps up to the current one. */
 const story = (): Promise<string> => page.locator('.story').innerText();
 
-test('eleven scenes stop at the step at which it went wrong', async () => {
+test('stops eleven scenes at the step of the violation', async () => {
   await page.goto(`file://${root}dist/page.html`);
   await page.getByLabel('Faster').click({ clickCount: 4 });
   const stops: Record<string, number> = {};
@@ -76,7 +76,7 @@ test('eleven scenes stop at the step at which it went wrong', async () => {
   });
 });
 
-test('back and forward show the same states, and what is done stands in the address', async () => {
+test('shows the same states backwards and forwards, and records actions in the URL', async () => {
   await page.goto(`file://${root}dist/page.html#protocol=raft&nodes=3&seed=4`);
   await page.getByRole('button', { name: 'Pause' }).click();
   const slider = page.getByRole('slider', { name: 'Step' });
@@ -97,7 +97,7 @@ test('back and forward show the same states, and what is done stands in the addr
   expect(await shown()).toEqual(before);
 });
 
-test('the messages of a test of Maelstrom nodes play, too', async () => {
+test('plays the messages of a Maelstrom test', async () => {
   const body = { type: 'gossip', value: 7 };
   const journal = [
     { at: 10, type: 'send', id: 0, message: { src: 'n1', dest: 'n2', body } },
@@ -112,6 +112,6 @@ test('the messages of a test of Maelstrom nodes play, too', async () => {
   expect(await story()).toContain('n2 receives gossip 7 from n1');
 });
 
-test('nothing was asked of the network', () => {
+test('makes no network requests', () => {
   expect(asked.filter((url) => !/^(file|blob|data|about):/.test(url))).toEqual([]);
 });

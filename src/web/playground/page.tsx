@@ -1,4 +1,4 @@
-/** The two things that the page does, by what stands behind the # of its address. */
+/** The root component, which selects the Watch or Check view from the URL fragment. */
 import { useEffect, useState } from 'preact/hooks';
 import { CheckView } from './check/check-view.tsx';
 import { unpackScene } from '../../kv/scene/scene-link.ts';
@@ -30,7 +30,7 @@ export function Page() {
     <>
       <header class="top">
         <b>hermes</b>
-        <nav aria-label="Parts of the page">
+        <nav aria-label="Views">
           <a href="#" aria-current={checks ? undefined : 'page'}>
             Watch a store break
           </a>
@@ -52,7 +52,7 @@ export function Page() {
   );
 }
 
-/** The scene of an address, unpacked; undefined: it is being unpacked. */
+/** Returns the scene in a URL fragment, or undefined while it is being decompressed. */
 function useScene(address: string): string | undefined {
   const [text, setText] = useState<{ readonly of: string; readonly is: string }>();
   useEffect(() => {

@@ -1,4 +1,4 @@
-/** Look of the page: that of the reports, and its own controls. */
+/** The playground's style sheet, which extends that of the reports. */
 import { PAGE_STYLE } from '../../report/html/page-style.ts';
 
 export const STYLE = [

@@ -1,4 +1,4 @@
-/** Files that the bundle takes in as text. */
+/** Declares the files that the bundler imports as text. */
 declare module '*?raw' {
   const text: string;
   export default text;

@@ -1,6 +1,6 @@
-/** The script of the page, once more: what a worker runs, so that the file holds everything once. */
+/** Starts a worker from the page's own script, so that the file contains the code only once. */
 
-/** Only while a script runs for the first time does a browser say which one it is. */
+/** `document.currentScript` is only set while the script first executes. */
 const source =
   typeof document === 'undefined' ? undefined : (document.currentScript?.textContent ?? '');
 

@@ -1,4 +1,4 @@
-/** The server as browsers meet it: real requests to a port on loopback. */
+/** Tests the server with real HTTP requests on a loopback port. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { mkdir, mkdtemp, readdir, symlink, writeFile } from 'node:fs/promises';
@@ -10,7 +10,7 @@ import { unpackRuns } from './archive.ts';
 import { type Serving, listen } from './listen.ts';
 import { StoredRuns } from './stored-runs.ts';
 
-/** Thousands of files take their time on a busy machine. */
+/** Creating thousands of files is slow on a busy machine. */
 const SLOW = { timeout: 120_000 };
 
 const all = testFolder();
@@ -50,7 +50,7 @@ interface Answer {
   readonly text: string;
 }
 
-/** As it is written: `fetch` would tidy the path and set `Host` itself. */
+/** Sends a request verbatim. `fetch` would normalize the path and set `Host` itself. */
 function ask(path: string, headers: Record<string, string> = {}, form?: string): Promise<Answer> {
   const type = form === undefined ? {} : { 'content-type': 'application/x-www-form-urlencoded' };
   return new Promise((resolve, reject) => {
@@ -75,12 +75,12 @@ function ask(path: string, headers: Record<string, string> = {}, form?: string):
 
 const own = (): Record<string, string> => ({ origin: `http://127.0.0.1:${port}` });
 
-/** Runs in the order in which the list has them. */
+/** Returns the runs in the order in which the page lists them. */
 function listed(text: string): string[] {
   return Array.from(text.matchAll(/name="run" value="([^"]*)"/g), ([, id]) => id ?? '');
 }
 
-test('all runs, the newest first; found by words and by verdict', async () => {
+test('lists all runs, newest first, and filters by text and verdict', async () => {
   const { status, text } = await ask('/');
   expect([status, listed(text)]).toEqual([
     200,
@@ -89,11 +89,11 @@ test('all runs, the newest first; found by words and by verdict', async () => {
   expect(listed((await ask('/?q=seed+1+RMW')).text)).toEqual(['rmw/20261201T120000Z-1']);
   expect(listed((await ask('/?verdict=invalid')).text)).toEqual(['rmw/20261202T120000Z-2']);
   expect((await ask('/?q=nothing')).text).toContain('No run fits');
-  // Nothing in the page leads elsewhere.
+  // The page references no other site.
   expect(text).not.toMatch(/(?:src|href|action)="(?:https?:)?\/\//);
 });
 
-test('tests of Jepsen are there, and what is damaged is said to be', async () => {
+test('lists Jepsen tests and marks corrupt runs as broken', async () => {
   const jepsen = 'histories/etcd/20261203T100000.000+0100';
   await write(`${jepsen}/history.edn`, '{:process 0, :type :invoke, :f :read, :value nil}\n');
   await write(`${jepsen}/results.edn`, '{:stats {:valid? true}, :valid? false}');
@@ -110,7 +110,7 @@ test('tests of Jepsen are there, and what is damaged is said to be', async () =>
   expect(text).toContain('results.json breaks off');
 });
 
-test('whatever a run is called or holds stays text', async () => {
+test('escapes the names and contents of runs', async () => {
   const name = 'x"><img src=x onerror=alert(1)>';
   await add(`${name}/20261206T120000Z-6`, { valid: true });
   const plan = { workload: { name: '<script>alert(2)</script>' }, system: '<b>' };
@@ -126,7 +126,7 @@ test('whatever a run is called or holds stays text', async () => {
   }
 });
 
-test('files of a run, and none beside it', async () => {
+test('serves the files of a run and nothing outside it', async () => {
   const run = '/runs/rmw/20261201T120000Z-1';
   expect((await ask(`${run}/results.json`)).text).toBe('{"valid":true,"ops":5}');
   expect((await ask(run)).headers).toMatchObject({ location: `${run}/` });
@@ -144,14 +144,14 @@ test('files of a run, and none beside it', async () => {
     expect([400, 404], path).toContain(status);
     expect(text).not.toContain('not for anybody');
   }
-  // What a stranger wrote may run, but not in our name.
+  // Untrusted scripts may run, but not with the server's origin.
   await write('histories/rmw/20261201T120000Z-1/report.html', '<script>fetch("/")</script>');
   const policy = String((await ask(`${run}/report.html`)).headers['content-security-policy']);
   expect(policy).toMatch(/^sandbox allow-scripts[^;]*; default-src 'none'/);
   expect(policy).not.toContain('allow-same-origin');
 });
 
-test('a page from elsewhere is refused: by its name, its origin, or what it wants', async () => {
+test('rejects cross-site requests by host, origin or fetch metadata', async () => {
   const refused: Record<string, string>[] = [
     { host: `evil.example:${port}` },
     { host: `localhost.evil.example:${port}` },
@@ -183,7 +183,7 @@ test('a page from elsewhere is refused: by its name, its origin, or what it want
   });
 });
 
-test('runs are removed after a question, by our own page, and nothing else is', async () => {
+test('removes only runs, and only after confirmation from its own page', async () => {
   const form = 'run=rmw%2F20261201T120000Z-1&run=..%2Fsecret.txt&run=rmw&run=';
   const question = await ask(`/remove?${form}`);
   expect(question.text).toContain('Remove 1 run?');
@@ -198,7 +198,7 @@ test('runs are removed after a question, by our own page, and nothing else is', 
   expect(await readdir(dir)).toContain('secret.txt');
 });
 
-test('a run that goes on shows how far it is, and stays', async () => {
+test('shows the progress of an active run and does not remove it', async () => {
   const run = 'rmw/20261207T120000Z-7';
   const events = [
     { process: 0, type: 'invoke', f: 'read', time: 1e9 },
@@ -229,14 +229,14 @@ test('a run that goes on shows how far it is, and stays', async () => {
   expect(await readdir(join(store, run))).toContain('plan.json');
 });
 
-test('two runs side by side, and no other number of them', async () => {
+test('compares exactly two runs', async () => {
   const [a, b] = ['run=rmw%2F20261201T120000Z-1', 'run=rmw%2F20261202T120000Z-2'];
   expect((await ask(`/compare?${a}&${b}`)).status).toBe(200);
   expect((await ask(`/compare?${a}`)).status).toBe(400);
 });
 
-test('a run as one file, which another store takes; a second time it is there already', async () => {
-  // Of what a stranger packed, links are left out.
+test('exports a run that another store can import once', async () => {
+  // Links in an untrusted archive are skipped.
   await symlink(join(dir, 'secret.txt'), join(store, 'rmw/20261202T120000Z-2/link'));
   const { body, headers } = await ask('/pack?run=rmw%2F20261202T120000Z-2');
   expect(headers['content-disposition']).toBe(
@@ -253,7 +253,7 @@ test('a run as one file, which another store takes; a second time it is there al
   expect(await readdir(other)).toEqual(['rmw']);
 });
 
-test('a thousand runs are read once, and again where something changed', SLOW, async () => {
+test('reads a thousand runs once and rereads only those that changed', SLOW, async () => {
   const many = Array.from({ length: 1000 }, (_, i) => `set/20261101T120000Z-${i}`);
   for (const run of many) {
     mkdirSync(join(store, run), { recursive: true });
@@ -270,7 +270,7 @@ test('a thousand runs are read once, and again where something changed', SLOW, a
   expect([listed(text).length, text.includes('101 to 200 of 1,002')]).toEqual([100, true]);
 });
 
-test('a port that is taken: the one that was asked for is refused, else the next is found', async () => {
+test('fails if the requested port is in use, and otherwise finds the next free port', async () => {
   const served = { store, checkerPage: async () => '', onError: () => undefined };
   await expect(listen(served, port)).rejects.toThrow(`port ${port} is taken`);
   const [a, b] = [await listen(served, undefined), await listen(served, undefined)];
@@ -279,7 +279,7 @@ test('a port that is taken: the one that was asked for is refused, else the next
   b.server.close();
 });
 
-test('where others on the network can ask, they can only look', async () => {
+test('is read-only when it listens on the network', async () => {
   const open = await listen(
     { store, checkerPage: async () => '', onError: () => undefined },
     0,

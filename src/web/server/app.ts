@@ -1,4 +1,4 @@
-/** What `hermes serve` answers: a store's runs, as pages and as files. */
+/** The routes of `hermes serve`, which present a store's runs as pages and files. */
 import { relative } from 'node:path';
 import { type Context, Hono } from 'hono';
 import { UserError } from '../../base/user-error.ts';
@@ -17,17 +17,17 @@ import { runPage } from './run-page.ts';
 import { type StoredRun, StoredRuns } from './stored-runs.ts';
 
 export interface ServedStore {
-  /** Folder of the recorded runs, as the user wrote it. */
+  /** The directory of recorded runs, as the user gave it. */
   readonly store: string;
-  /** The text of the page that judges histories in the browser (`hermes page`). Throws where there is none. */
+  /** Returns the HTML of the playground (`hermes page`). Throws if it has not been built. */
   checkerPage(): Promise<string>;
-  /** True: others on the network can use the pages, so nothing can be removed. */
+  /** Whether removing runs is disabled, because other machines can reach the server. */
   readonly readOnly?: boolean;
-  /** Called with errors that are faults of hermes itself. */
+  /** Called for internal errors. */
   onError(error: Error): void;
 }
 
-/** Answers requests, and refuses those that `guard.ts` does not allow. */
+/** Creates the app. It rejects the requests that `guard.ts` does not allow. */
 export function servedStore({ store, checkerPage, readOnly, onError }: ServedStore): Hono {
   const runs = new StoredRuns(store);
   const live = new Map<string, LiveRun>();
@@ -50,14 +50,17 @@ export function servedStore({ store, checkerPage, readOnly, onError }: ServedSto
     return c.html(listPage(store, await runs.all(), wanted, await hasChecker));
   });
 
-  // Browsers ask for it by themselves.
+  // Browsers request this automatically.
   app.get('/favicon.ico', (c) => c.body(null, 204));
   app.get('/page', async (c) => c.html(await checkerPage()));
 
   app.get('/compare', async (c) => {
     const [a, b, more] = await chosen(runs, c.req.queries('run'));
     if (a === undefined || b === undefined || more !== undefined)
-      throw new UserError('Two runs can be compared.', 'Choose them by the boxes before them.');
+      throw new UserError(
+        'A comparison needs exactly two runs.',
+        'Select them with the checkboxes.',
+      );
     return c.html(comparePage([await readRun(a), await readRun(b)]));
   });
 
@@ -67,7 +70,7 @@ export function servedStore({ store, checkerPage, readOnly, onError }: ServedSto
     if (over.length === 0)
       throw new UserError(
         'There is nothing to remove.',
-        'A run that goes on stays; choose others by the boxes before them.',
+        'Active runs cannot be removed. Select finished runs with the checkboxes.',
       );
     return c.html(removePage(over, all.length - over.length));
   });
@@ -75,8 +78,8 @@ export function servedStore({ store, checkerPage, readOnly, onError }: ServedSto
   app.post('/remove', async (c) => {
     if (readOnly === true)
       throw new UserError(
-        'Runs are removed only where nobody else can ask.',
-        'Start it without --host.',
+        'Runs cannot be removed while the server is reachable from the network.',
+        'Start the server without --host.',
       );
     const names = (await c.req.formData()).getAll('run').map(String);
     const over = (await chosen(runs, names)).filter(({ goesOn }) => !goesOn);
@@ -108,7 +111,7 @@ export function servedStore({ store, checkerPage, readOnly, onError }: ServedSto
     }
     if (place === undefined) return notFound(c);
     if (place.isFolder) {
-      // Relative links in the page need an address that ends with a slash.
+      // Relative links in the page require a URL that ends with a slash.
       if (!new URL(c.req.url).pathname.endsWith('/'))
         return c.redirect(addressOf(run, inner === '' ? '' : `${inner}/`), 302);
       return c.html(runPage(run, inner, await filesIn(place), await liveLook(run)));
@@ -121,15 +124,15 @@ export function servedStore({ store, checkerPage, readOnly, onError }: ServedSto
   app.onError((error, c) => {
     if (error instanceof UserError)
       return c.html(
-        sentencePage('That did not work', [error.message, error.hint].filter(Boolean).join(' ')),
+        sentencePage('Request failed', [error.message, error.hint].filter(Boolean).join(' ')),
         400,
       );
     onError(error);
-    return c.html(sentencePage('This is a fault in hermes', error.message), 500);
+    return c.html(sentencePage('Internal error in hermes', error.message), 500);
   });
   return app;
 
-  /** Path of a run's report. If there is none it is made, once for all who ask meanwhile. */
+  /** Returns the path of a run's report, generating it if necessary. Concurrent requests share the work. */
   function reportOf(run: StoredRun): Promise<string> {
     const made =
       making.get(run.id) ?? pageFile(run.dir, store).finally(() => making.delete(run.id));
@@ -150,17 +153,17 @@ export function servedStore({ store, checkerPage, readOnly, onError }: ServedSto
 
 function notFound(c: Context): Response | Promise<Response> {
   return c.html(
-    sentencePage('Not here', 'There is no such page, run or file. It may have been removed.'),
+    sentencePage('Not found', 'This page, run or file does not exist. It may have been removed.'),
     404,
   );
 }
 
-/** The runs with these names. Unknown names are ignored, so that no request reaches anything outside the store. */
+/** Returns the runs with these names. Unknown names are ignored, so no request can reach outside the store. */
 async function chosen(runs: StoredRuns, names: readonly string[] = []): Promise<StoredRun[]> {
   return (await runs.all()).filter(({ id }) => names.includes(id));
 }
 
-/** The path below `/runs/`, without a slash at its end. */
+/** Returns the decoded path below `/runs/`, without a trailing slash. */
 function pathOf(url: string): string {
   const { pathname } = new URL(url);
   try {

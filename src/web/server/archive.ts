@@ -1,4 +1,4 @@
-/** Packs a run into one file, a .tar.gz of its folder, and unpacks such files into a store. */
+/** Exports a run as a .tar.gz of its directory, and imports such archives into a store. */
 import { mkdtemp, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
@@ -7,17 +7,17 @@ import { reasonOf } from '../../base/file-error.ts';
 import { UserError } from '../../base/user-error.ts';
 import { makeFolder } from '../../history/make-folder.ts';
 
-/** `id`: the folder of the run in its store; the paths in the archive begin with it. */
+/** Streams the archive of a run. `id` is the run's path in its store, and prefixes every path in the archive. */
 export function packRun(store: string, id: string): Readable {
   return Readable.from(create({ gzip: true, cwd: store, portable: true }, [id]));
 }
 
-/** Paths of a run's folder, below that of its workload. Nothing else is taken from an archive. */
+/** Matches the paths inside a run directory, below its workload's directory. Nothing else is extracted. */
 const IN_RUN = /^(?:\.\/)?[^/.][^/]*\/\d{8}T\d{6}[^/]*(?:\/|$)/;
 
 /**
- * Unpacks the runs of an archive into the store, and returns their folders. Links, and files outside of runs, are
- * left out. Throws a `UserError` if the archive has no run, or if one is in the store already.
+ * Extracts an archive's runs into the store and returns their directories. Links and files outside runs are skipped.
+ * Throws a `UserError` if the archive has no run or a run already exists.
  */
 export async function unpackRuns(file: string, store: string): Promise<string[]> {
   makeFolder(store);
@@ -26,7 +26,10 @@ export async function unpackRuns(file: string, store: string): Promise<string[]>
     const runs = await unpack(file, fresh);
     const [first] = runs;
     if (first === undefined)
-      throw new UserError(`${file} holds no run.`, 'The page of hermes serve gives such files.');
+      throw new UserError(
+        `${file} does not contain a run.`,
+        'Export one from the page of hermes serve.',
+      );
     for (const run of runs) await expectNew(join(store, run));
     for (const run of runs) {
       makeFolder(dirname(join(store, run)));
@@ -49,8 +52,8 @@ async function unpack(file: string, folder: string): Promise<string[]> {
     });
   } catch (error) {
     throw new UserError(
-      `${file} cannot be unpacked: ${reasonOf(error)}.`,
-      'It must be a .tar.gz of a run.',
+      `Cannot extract ${file}: ${reasonOf(error)}.`,
+      'Expected a .tar.gz of a run.',
     );
   }
   const workloads = await readdir(folder);
@@ -64,8 +67,5 @@ async function unpack(file: string, folder: string): Promise<string[]> {
 
 async function expectNew(dir: string): Promise<void> {
   if ((await stat(dir).catch(() => undefined)) !== undefined)
-    throw new UserError(
-      `${dir} is there already.`,
-      'Remove it first, or unpack into another --store.',
-    );
+    throw new UserError(`${dir} already exists.`, 'Remove it first, or choose another --store.');
 }

@@ -1,4 +1,4 @@
-/** Every form, button and link of `hermes serve` in Chromium, which decides by itself which headers it sends. */
+/** Tests every form, button and link of `hermes serve` in Chromium, which sets the security headers itself. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
@@ -144,7 +144,7 @@ test('a report opens in its sandbox, where its buttons and links work', async ()
   await page.getByText('hermes-plan/1').waitFor();
 });
 
-test('the page of a run opens its files, and saves the report and the archive', async () => {
+test("a run's page opens its files and downloads the report and the archive", async () => {
   await page.goto('/?q=abd');
   await click('link', `folder of ${valid},`);
   const save = async (name: string): Promise<string> => {
@@ -164,7 +164,7 @@ test('the page of a run opens its files, and saves the report and the archive', 
   expect(log.status()).toBe(200);
 });
 
-test('"Remove" asks first, from the list and from the page of a run', async () => {
+test('"Remove" asks for confirmation, both from the list and from a run\'s page', async () => {
   const ids = [addOldRun(2000), addOldRun(2001), addOldRun(2002)] as const;
   const stored = (): boolean[] => ids.map((id) => existsSync(join(store, id)));
   await page.goto(`/runs/${ids[0]}/`);

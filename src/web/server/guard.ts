@@ -1,33 +1,33 @@
 /**
- * Decides which requests are answered. Even when the server listens on loopback only, any page in the user's browser
- * can send requests to it. But such a page cannot choose the headers `Host` (after DNS rebinding it is the page's own
- * name), `Origin` and `Sec-Fetch-Site`.
+ * Decides which requests are allowed. Even when the server listens only on loopback, any page in the user's browser can
+ * send it requests. Such a page cannot forge the headers `Host` (which names the page's own domain after DNS
+ * rebinding), `Origin` and `Sec-Fetch-Site`.
  */
 import { isIP } from 'node:net';
 
-/** True: the host is localhost or an IP address. After DNS rebinding it would be the name of the foreign page. */
+/** Returns whether the host is localhost or an IP address. After DNS rebinding it would be the other site's domain. */
 function isOurs(host: string): boolean {
   const name = host.replace(/:\d+$/, '');
   return name === 'localhost' || isIP(name.replace(/^\[(.*)\]$/, '$1')) > 0;
 }
 
-/** Why a request is refused; undefined: it is allowed. */
+/** Returns the reason to reject a request, or undefined if it is allowed. */
 export function refusal(request: Request): string | undefined {
   const { method, headers } = request;
   const host = headers.get('host') ?? '';
   if (!isOurs(host))
-    return `This server answers to localhost and to addresses such as 127.0.0.1, not to ${host || 'a request without a host'}.`;
+    return `Invalid Host "${host}": expected localhost or an IP address such as 127.0.0.1.`;
   const origin = headers.get('origin');
   const writes = method !== 'GET' && method !== 'HEAD';
   if (origin === null ? writes : origin !== `http://${host}`)
-    return 'A page from elsewhere may not ask this server.';
+    return 'Cross-site requests are not allowed.';
   const site = headers.get('sec-fetch-site') ?? 'none';
-  // Other sites may link to our pages, but use nothing else of ours.
+  // Other sites may link to these pages but may not load anything from this server.
   const opened =
     headers.get('sec-fetch-mode') === 'navigate' && headers.get('sec-fetch-dest') === 'document';
   return site === 'same-origin' || site === 'none' || (opened && !writes)
     ? undefined
-    : 'A page from elsewhere may not ask this server.';
+    : 'Cross-site requests are not allowed.';
 }
 
 /**
@@ -44,8 +44,8 @@ export const GUARDING_HEADERS: Readonly<Record<string, string>> = {
 };
 
 /**
- * For files of runs, which anybody may have written: their scripts run, but in a sandbox from which they reach
- * neither this server nor the network.
+ * The policy for a run's files, which are untrusted. Their scripts run in a sandbox that cannot reach this server or
+ * the network.
  */
 export const FILE_POLICY =
   "sandbox allow-scripts allow-downloads; default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline' 'self'; img-src data: 'self'";

@@ -1,4 +1,4 @@
-/** The page with all runs of the store. */
+/** Renders the page that lists the store's runs. */
 import { count, plural } from '../../base/figures.ts';
 import { pasteable } from '../../base/pasteable.ts';
 import { size } from '../../report/kept-text.ts';
@@ -6,13 +6,13 @@ import { type Html, html } from '../../report/html/html.ts';
 import { runRow, servedPage, verdictOf } from './page-parts.ts';
 import type { StoredRun } from './stored-runs.ts';
 
-/** The search, as in the query of the page's address. */
+/** The search parameters from the page's URL. */
 export interface Wanted {
-  /** Words that must all be in the row. */
+  /** The words that must all occur in a row. */
   readonly text: string;
   readonly verdict: string;
   readonly workload: string;
-  /** How many of the newest runs are skipped. */
+  /** The number of runs to skip, starting with the newest. */
   readonly from: number;
 }
 
@@ -28,7 +28,7 @@ export function wantedOf(query: URLSearchParams): Wanted {
 
 const VERDICTS = ['valid', 'invalid', 'unknown', 'unjudged', 'running', 'broken'];
 
-/** The runs in whose row every word occurs. A number of up to 7 digits must be the beginning of the seed. */
+/** Returns the runs that match every word. A number of up to 7 digits must be a prefix of the seed. */
 export function found(
   runs: readonly StoredRun[],
   { text, verdict, workload }: Wanted,
@@ -46,7 +46,7 @@ export function found(
   });
 }
 
-/** Rows of one page. */
+/** The number of rows per page. */
 const SHOWN = 100;
 
 export function listPage(
@@ -64,7 +64,7 @@ export function listPage(
         <h1>Runs</h1>
         <p class="soft">
           ${store} · ${plural(runs.length, 'run')},
-          ${size(bytes)}${hasChecker && html` · <a href="/page#check">check a history by hand</a>`}
+          ${size(bytes)}${hasChecker && html` · <a href="/page#check">check a history in the browser</a>`}
         </p>
       </header>
       <form role="search" class="bar" action="/">
@@ -104,11 +104,12 @@ function choice(name: string, any: string, options: readonly string[], chosen: s
   </select>`;
 }
 
-const COLUMNS = ['', 'verdict', 'began (UTC)', 'what ran', 'faults'];
+const COLUMNS = ['', 'verdict', 'started (UTC)', 'configuration', 'faults'];
 
 function noRuns(store: string): Html {
   return html`<p>
-      There is no run in ${store} yet. This one makes the first, and it shows here while it goes on:
+      There are no runs in ${store} yet. Start one with this command and its progress will appear
+      here:
     </p>
     <pre>${pasteable('hermes fuzz')}</pre>`;
 }
@@ -116,12 +117,12 @@ function noRuns(store: string): Html {
 function tableOf(runs: readonly StoredRun[], wanted: Wanted): Html {
   const { from } = wanted;
   const shown = runs.slice(from, from + SHOWN);
-  if (shown.length === 0) return html`<p>No run fits. <a href="/">Show all</a></p>`;
+  if (shown.length === 0) return html`<p>No runs match. <a href="/">Show all</a></p>`;
   return html`<table class="runs">
       <thead>
         <tr>
           ${COLUMNS.map((name) => html`<th scope="col">${name}</th>`)}
-          ${['seed', 'operations', 'folder'].map((name) => html`<th scope="col" class="n">${name}</th>`)}
+          ${['seed', 'operations', 'files'].map((name) => html`<th scope="col" class="n">${name}</th>`)}
         </tr>
       </thead>
       <tbody>

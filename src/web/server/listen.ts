@@ -1,4 +1,4 @@
-/** The server of `hermes serve`, on loopback unless another address is asked for. */
+/** Starts the server of `hermes serve`, on loopback by default. */
 import type { Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { createAdaptorServer } from '@hono/node-server';
@@ -14,7 +14,7 @@ export interface Serving {
   readonly server: Server;
 }
 
-/** `port`: only this one is tried. Throws a `UserError` if it cannot listen. */
+/** Starts listening. If `port` is given, no other port is tried. Throws a `UserError` on failure. */
 export async function listen(
   served: ServedStore,
   port: number | undefined,
@@ -37,15 +37,15 @@ export async function listen(
     }
     if (failed.code !== 'EADDRINUSE')
       throw new UserError(
-        `nothing can listen at port ${each}: ${failed.message}.`,
-        'Choose another: --port 8000.',
+        `Cannot listen on port ${each}: ${failed.message}.`,
+        'Choose another port, such as --port 8000.',
       );
   }
   throw new UserError(
     port === undefined
-      ? `the ports ${USUAL_PORT} to ${USUAL_PORT + TRIED - 1} are taken.`
-      : `port ${port} is taken.`,
-    'Choose another (--port 8000), or leave --port out and a free one is found.',
+      ? `Ports ${USUAL_PORT} to ${USUAL_PORT + TRIED - 1} are all in use.`
+      : `Port ${port} is in use.`,
+    'Choose another port, such as --port 8000, or omit --port to use the next free one.',
   );
 }
 

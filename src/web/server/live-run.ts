@@ -1,4 +1,4 @@
-/** The progress of a run that goes on, read from its growing history. */
+/** The progress of an active run, read from its growing history. */
 import { open } from 'node:fs/promises';
 import type { HistoryEvent, NemesisEvent } from '../../history/event.ts';
 import { runFolder } from '../../history/store.ts';
@@ -7,14 +7,14 @@ import type { Plan } from '../../harness/plan/plan.ts';
 import { readDocument } from '../../harness/runner/read-run.ts';
 
 export interface LiveLook {
-  /** Operations that were begun, and how many there will be. */
+  /** The numbers of operations invoked so far and planned in total. */
   readonly begun: number;
   readonly of: number;
   readonly seconds: number;
   readonly outcomes: Readonly<Record<Outcome, number>>;
-  /** Operations that ended, by the second in which they did. */
+  /** The number of operations completed in each second. */
   readonly perSecond: readonly number[];
-  /** Faults that are on, in words. */
+  /** Descriptions of the active faults. */
   readonly faults: readonly string[];
 }
 
@@ -39,7 +39,7 @@ export class LiveRun {
     this.#plan = readDocument(plan);
   }
 
-  /** Reads what was added to the history. Calls at the same time share one reading. */
+  /** Reads the new part of the history and returns the progress. Concurrent calls share one read. */
   async look(): Promise<LiveLook> {
     this.#reading ??= this.#read().finally(() => (this.#reading = undefined));
     await this.#reading;
@@ -96,7 +96,7 @@ export class LiveRun {
   }
 }
 
-/** Undefined: the line is no event, like the first one, or is damaged. */
+/** Parses an event. Returns undefined for the header or a corrupt line. */
 function parsed(line: string): HistoryEvent | NemesisEvent | undefined {
   try {
     const event = JSON.parse(line) as Partial<HistoryEvent>;

@@ -1,4 +1,4 @@
-/** Two runs side by side, the question before runs are removed, and a sentence on what went wrong. */
+/** Renders the comparison page, the removal confirmation and error pages. */
 import { plural } from '../../base/figures.ts';
 import { size } from '../../report/kept-text.ts';
 import { type Html, html } from '../../report/html/html.ts';
@@ -8,11 +8,11 @@ import type { Results } from '../../harness/runner/results.ts';
 import { addressOf, firstAddress, runRow, servedPage, verdictOf } from './page-parts.ts';
 import type { StoredRun } from './stored-runs.ts';
 
-/** A run with what its files hold; undefined where one is missing. */
+/** A run with the contents of its files, which are undefined if missing. */
 export interface ReadRun {
   readonly run: StoredRun;
   readonly plan: Plan | undefined;
-  /** Runs of older versions may lack some fields. */
+  /** The results. Runs from older versions may lack some fields. */
   readonly results: Partial<Results> | undefined;
   readonly drawn: boolean;
 }
@@ -28,7 +28,7 @@ export function comparePage(pair: readonly [ReadRun, ReadRun]): string {
   ];
   return servedPage(
     'Two runs',
-    html`<nav aria-label="Where this is"><a href="/">Runs</a></nav>
+    html`<nav aria-label="Breadcrumb"><a href="/">Runs</a></nav>
       <h1>Two runs side by side</h1>
       <div class="wide">
         <table>
@@ -56,7 +56,7 @@ function hasFigures(results: Partial<Results> | undefined): results is Results {
   return [outcomes, service, operations, anomalies].every((part) => part !== undefined);
 }
 
-/** Leaves out empty rows, and the verdict, which `PLANNED` has already. */
+/** Excludes empty rows and the verdict, which `PLAN_ROWS` already includes. */
 function isTelling([what, a, b]: Row): boolean {
   return what !== 'verdict' && !(a === '-' && b === '-');
 }
@@ -72,7 +72,7 @@ function rowOf([what, ...cells]: Row): Html {
 const PLANNED: readonly (readonly [string, (read: ReadRun) => string | undefined])[] = [
   ['verdict', ({ run }) => verdictOf(run)[1]],
   ['workload', ({ run }) => run.workload],
-  ['what ran', ({ run }) => run.what],
+  ['configuration', ({ run }) => run.what],
   ['seed', ({ run }) => run.seed?.toString()],
   [
     'planned',
@@ -82,13 +82,13 @@ const PLANNED: readonly (readonly [string, (read: ReadRun) => string | undefined
   ['faults', ({ run }) => run.faults.join(', ')],
 ];
 
-/** For each kind of fault how many had an effect. */
+/** Returns a row for each kind of fault with the number that took effect. */
 function faultRows(pair: readonly ReadRun[]): Row[] {
   const kinds = new Set(
     pair.flatMap(({ results }) => results?.faultKinds?.map(({ kind }) => kind) ?? []),
   );
   return [...kinds].map((kind) => [
-    `${kind}, bit`,
+    `${kind}, effective`,
     ...pair.map(({ results }) => {
       const found = results?.faultKinds?.find((each) => each.kind === kind);
       return found === undefined ? '-' : `${found.bitten} of ${found.begun}`;
@@ -98,27 +98,27 @@ function faultRows(pair: readonly ReadRun[]): Row[] {
 
 function figureOf({ run, drawn }: ReadRun): Html {
   return html`<figure>
-    ${drawn ? html`<img src="${addressOf(run, 'throughput.svg')}" alt="${`throughput of ${run.id}`}" />` : html`<p>not drawn</p>`}
+    ${drawn ? html`<img src="${addressOf(run, 'throughput.svg')}" alt="${`throughput of ${run.id}`}" />` : html`<p>no chart</p>`}
     <figcaption>${run.id}</figcaption>
   </figure>`;
 }
 
-/** Asks before runs are removed. */
+/** Renders the confirmation page for removing runs. */
 export function removePage(runs: readonly StoredRun[], running: number): string {
   const bytes = runs.reduce((sum, run) => sum + run.bytes, 0);
   const what = `Remove ${plural(runs.length, 'run')}`;
   return servedPage(
     what,
-    html`<nav aria-label="Where this is"><a href="/">Runs</a></nav>
+    html`<nav aria-label="Breadcrumb"><a href="/">Runs</a></nav>
       <h1>${what}?</h1>
       <p>
-        Their folders are deleted, ${size(bytes)} in all. There is no way
-        back.${running > 0 && ` ${plural(running, 'run')} that still goes on is left alone.`}
+        This permanently deletes their directories, ${size(bytes)} in
+        total.${running > 0 && ` ${plural(running, 'active run')} will be kept.`}
       </p>
       <form method="post" action="/remove">
         ${runs.map(({ id }) => html`<input type="hidden" name="run" value="${id}" />`)}
         <div class="bar">
-          <button class="danger">${what}</button> <a class="button" href="/">Keep them</a>
+          <button class="danger">${what}</button> <a class="button" href="/">Cancel</a>
         </div>
       </form>
       <table class="runs">

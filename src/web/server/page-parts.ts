@@ -1,4 +1,4 @@
-/** What the pages of `hermes serve` have in common: look, script, and a run in a few words. */
+/** The style, script and run summaries shared by the pages of `hermes serve`. */
 import { count } from '../../base/figures.ts';
 import { dayAndTime, size } from '../../report/kept-text.ts';
 import { type Html, html } from '../../report/html/html.ts';
@@ -26,59 +26,59 @@ const STYLE = [
 ].join('\n');
 
 /**
- * Plain browser code. Parts marked `data-live` are loaded again from the same address: every second while a run goes
- * on, else every 4 s. The search answers while the user types. The pages also work without scripts.
+ * The browser script. It reloads the elements marked `data-live` every second during a run and every 4 s otherwise, and
+ * searches as the user types. The pages also work without it.
  */
 const SCRIPT = `'use strict';
 const find = document.querySelector('form[role=search]');
-const said = document.querySelector('.said');
-let asked = 0;
-async function renew(address) {
-  const mine = ++asked;
+const statusLine = document.querySelector('.said');
+let latestRequest = 0;
+async function refresh(url) {
+  const request = ++latestRequest;
   try {
-    const answer = await fetch(address);
-    const fresh = new DOMParser().parseFromString(await answer.text(), 'text/html');
-    if (mine !== asked) return;
-    if (!answer.ok) return location.reload();
+    const response = await fetch(url);
+    const fresh = new DOMParser().parseFromString(await response.text(), 'text/html');
+    if (request !== latestRequest) return;
+    if (!response.ok) return location.reload();
     for (const part of document.querySelectorAll('[data-live]')) {
       const next = fresh.getElementById(part.id);
       if (next === null) return location.reload();
       if (next.innerHTML === part.dataset.was) continue;
       part.dataset.was = next.innerHTML;
-      const chosen = new Set([...part.querySelectorAll('input:checked')].map((box) => box.value));
+      const selected = new Set([...part.querySelectorAll('input:checked')].map((box) => box.value));
       const at = part.contains(document.activeElement) && document.activeElement;
       part.innerHTML = next.innerHTML;
-      for (const box of part.querySelectorAll('input')) box.checked = chosen.has(box.value);
+      for (const box of part.querySelectorAll('input')) box.checked = selected.has(box.value);
       const same = at && [...part.querySelectorAll('a,input')].find((one) => one.href === at.href && one.value === at.value);
       if (same) same.focus();
     }
-    if (said) said.textContent = '';
+    if (statusLine) statusLine.textContent = '';
   } catch {
-    if (mine === asked && said) said.textContent = 'hermes serve has ended: this page shows what was there.';
+    if (request === latestRequest && statusLine) statusLine.textContent = 'hermes serve has stopped, so this page is no longer updated.';
   }
   count();
 }
-async function forever() {
-  const goesOn = document.querySelector('[data-goes-on]') !== null;
-  await new Promise((next) => setTimeout(next, goesOn ? 1000 : 4000));
-  if (!document.hidden && document.querySelector('[data-live]')) await renew(location.href);
-  forever();
+async function poll() {
+  const isRunning = document.querySelector('[data-goes-on]') !== null;
+  await new Promise((next) => setTimeout(next, isRunning ? 1000 : 4000));
+  if (!document.hidden && document.querySelector('[data-live]')) await refresh(location.href);
+  poll();
 }
-forever();
+poll();
 function count() {
-  const chosen = document.querySelectorAll('.choose input:checked').length;
-  for (const button of document.querySelectorAll('[data-needs]')) button.disabled = chosen < button.dataset.needs || chosen > (button.dataset.most || Infinity);
+  const selected = document.querySelectorAll('.choose input:checked').length;
+  for (const button of document.querySelectorAll('[data-needs]')) button.disabled = selected < button.dataset.needs || selected > (button.dataset.most || Infinity);
 }
 addEventListener('change', count);
 addEventListener('pageshow', count);
 if (find) {
-  let soon;
+  let debounce;
   find.addEventListener('input', () => {
-    clearTimeout(soon);
-    soon = setTimeout(() => {
-      const wanted = new URLSearchParams([...new FormData(find)].filter(([, value]) => value !== ''));
-      history.replaceState(null, '', '/?' + wanted);
-      renew(location.href);
+    clearTimeout(debounce);
+    debounce = setTimeout(() => {
+      const query = new URLSearchParams([...new FormData(find)].filter(([, value]) => value !== ''));
+      history.replaceState(null, '', '/?' + query);
+      refresh(location.href);
     }, 150);
   });
 }
@@ -93,12 +93,12 @@ export function servedPage(title: string, body: Html): string {
   return page(`${title} · hermes`, body, { script: SCRIPT, style: STYLE, served: true });
 }
 
-/** The address of something in the folder of a run. */
+/** Returns the URL of a path in a run directory. */
 export function addressOf({ id }: Pick<StoredRun, 'id'>, file = ''): string {
   return `/runs/${[...id.split('/'), ...file.split('/')].map(encodeURIComponent).join('/')}`;
 }
 
-/** The verdict of a run: a CSS class for its colour, and the text. */
+/** Returns the CSS class and text of a run's verdict. */
 export function verdictOf({ valid, goesOn, broken }: StoredRun): readonly [string, string] {
   if (broken !== undefined) return ['bad', '! broken'];
   if (goesOn) return ['going', '… running'];
@@ -106,12 +106,12 @@ export function verdictOf({ valid, goesOn, broken }: StoredRun): readonly [strin
   return [tone, word];
 }
 
-/** Where the link of a run leads: to its report, or to its folder if it has none. */
+/** Returns the URL of a run's report, or of its directory if it has no report. */
 export function firstAddress(run: StoredRun): string {
   return addressOf(run, run.goesOn || run.broken !== undefined || run.foreign ? '' : 'report.html');
 }
 
-/** The row of a run; `choosable`: with a checkbox. */
+/** Renders a run's table row, with a checkbox if it is `selectable`. */
 export function runRow(run: StoredRun, choosable = true): Html {
   const [tone, verdict] = verdictOf(run);
   const { id, startedAt, workload, faults, seed, ops, bytes, goesOn } = run;
@@ -119,7 +119,7 @@ export function runRow(run: StoredRun, choosable = true): Html {
   const planned = run.what !== '' && !run.foreign;
   return html`<tr class="run">
     <td class="choose">
-      ${choosable && html`<input type="checkbox" name="run" value="${id}" aria-label="${`choose ${id}`}" />`}
+      ${choosable && html`<input type="checkbox" name="run" value="${id}" aria-label="${`select ${id}`}" />`}
     </td>
     <td>
       <a class="${`verdict ${tone}`}" href="${firstAddress(run)}">${verdict}</a
@@ -131,7 +131,7 @@ export function runRow(run: StoredRun, choosable = true): Html {
     <td class="n seed">${seed ?? ''}</td>
     <td class="n ops">${ops === null ? '' : count(ops)}</td>
     <td class="n">
-      <a href="${addressOf(run)}" aria-label="${`folder of ${id}, ${size(bytes)}`}"
+      <a href="${addressOf(run)}" aria-label="${`files of ${id}, ${size(bytes)}`}"
         >${size(bytes)}</a
       >
     </td>

@@ -1,4 +1,6 @@
-/** Lists the files in a run's folder, and sends them to a browser; never a file outside of it, wherever links lead. */
+/**
+ * Lists and serves the files in a run directory. It never serves a file outside that directory, even through a symlink.
+ */
 import { createReadStream } from 'node:fs';
 import { readdir, realpath, stat } from 'node:fs/promises';
 import { basename, join, sep } from 'node:path';
@@ -8,13 +10,13 @@ import { FILE_POLICY } from './guard.ts';
 import type { ShownFile } from './run-page.ts';
 
 export interface Place {
-  /** Relative to the run's folder; empty: that folder itself. */
+  /** The path relative to the run directory, which is empty for the directory itself. */
   readonly path: string;
   readonly real: string;
   readonly isFolder: boolean;
 }
 
-/** Undefined: there is nothing by this path, or it leads elsewhere. */
+/** Resolves a path within a run directory. Returns undefined if it does not exist or leads outside. */
 export async function placeIn(dir: string, path: string): Promise<Place | undefined> {
   try {
     const [root, real] = await Promise.all([realpath(dir), realpath(join(dir, path))]);
@@ -25,7 +27,7 @@ export async function placeIn(dir: string, path: string): Promise<Place | undefi
   }
 }
 
-/** Files first, then folders, both by name. */
+/** Lists a directory's files and then its subdirectories, each sorted by name. */
 export async function filesIn({ real }: Place): Promise<ShownFile[]> {
   const entries = await readdir(real, { withFileTypes: true });
   const files = entries
@@ -43,7 +45,7 @@ export async function filesIn({ real }: Place): Promise<ShownFile[]> {
 
 const SHOWN_AS_IS = /^(?:text\/html|image\/)/;
 
-/** Sends a file. With `saveAs` the browser saves it under that name instead of showing it. */
+/** Sends a file. With `saveAs`, the browser downloads it under that name. */
 export function fileResponse({ real }: Place, saveAs: string | undefined): Response {
   const known = getMimeType(basename(real)) ?? '';
   const packed = /\.(?:gz|jepsen|fressian)$/.test(real);
@@ -61,7 +63,7 @@ export function fileResponse({ real }: Place, saveAs: string | undefined): Respo
   });
 }
 
-/** The header by which browsers save an answer as a file. Unusual characters of the name become dashes. */
+/** Returns the header that makes a browser download a response. Unusual characters in the name become dashes. */
 export function savedAs(name: string): Record<string, string> {
   return { 'content-disposition': `attachment; filename="${name.replaceAll(/[^\w.-]+/g, '-')}"` };
 }

@@ -1,4 +1,4 @@
-/** The page of a run's folder: its verdict or progress, its files, and buttons to save or remove it. */
+/** Renders the page of a run directory: its verdict or progress, its files, and buttons to download or remove it. */
 import { count, duration, plural } from '../../base/figures.ts';
 import { pasteable } from '../../base/pasteable.ts';
 import { size } from '../../report/kept-text.ts';
@@ -10,11 +10,11 @@ import type { StoredRun } from './stored-runs.ts';
 
 export interface ShownFile {
   readonly name: string;
-  /** Null: a folder. */
+  /** The file's size, or null for a directory. */
   readonly bytes: number | null;
 }
 
-/** `path`: the folder to show, relative to the run's; empty: the run's own. */
+/** Renders the page. `path` is the subdirectory to show, or empty for the run directory itself. */
 export function runPage(
   run: StoredRun,
   path: string,
@@ -25,7 +25,7 @@ export function runPage(
   const name = run.id.split('/').at(-1) ?? '';
   return servedPage(
     run.id,
-    html`<nav aria-label="Where this is">
+    html`<nav aria-label="Breadcrumb">
         <a href="/">Runs</a>
         <a href="${addressOf(run)}">${run.id}</a> ${path !== '' && html`<span>${path}</span>`}
       </nav>
@@ -50,14 +50,14 @@ export function runPage(
                   >${file.name}</a
                 >
               </td>
-              <td class="n">${file.bytes === null ? 'folder' : size(file.bytes)}</td>
+              <td class="n">${file.bytes === null ? 'directory' : size(file.bytes)}</td>
             </tr>`,
         )}
       </table>`,
   );
 }
 
-/** What can be done with a run that is over. */
+/** Renders the actions for a finished run. */
 function ways(run: StoredRun): Html {
   const { id, broken } = run;
   const report = addressOf(run, 'report.html');
@@ -71,8 +71,8 @@ function ways(run: StoredRun): Html {
       <a class="button" href="${`/remove?${new URLSearchParams({ run: id })}`}">Remove…</a>
     </div>
     <p class="soft">
-      The report is one file that opens anywhere. The whole run is a .tar.gz, which
-      <code>${pasteable('hermes runs add FILE')}</code> takes into another store.
+      The report is a self-contained HTML file. The whole run is a .tar.gz, which
+      <code>${pasteable('hermes runs add FILE')}</code> imports into another store.
     </p>`;
 }
 
@@ -84,12 +84,12 @@ function liveSection({ begun, of, seconds, outcomes, perSecond, faults }: LiveLo
       ${count(begun)} of ${plural(of, 'operation')} in ${duration(seconds * 1000)}:
       ${kinds.join(', ')}
     </p>
-    <p>${faults.length === 0 ? 'no fault is on' : faults.join('; ')}</p>
+    <p>${faults.length === 0 ? 'no active faults' : faults.join('; ')}</p>
     ${perSecond.length > 1 && bars(perSecond)}
   </section>`;
 }
 
-/** How many of the last seconds are drawn. */
+/** The number of most recent seconds that are drawn. */
 const MOST_BARS = 120;
 
 function bars(perSecond: readonly number[]): Html {
@@ -108,6 +108,6 @@ function bars(perSecond: readonly number[]): Html {
         />`;
       })}
     </svg>
-    <figcaption>operations per second, at most ${count(most)}</figcaption>
+    <figcaption>operations per second, peak ${count(most)}</figcaption>
   </figure>`;
 }

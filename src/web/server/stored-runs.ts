@@ -1,4 +1,4 @@
-/** The runs of a store folder, ours and those of Jepsen and Maelstrom, as the pages show them. */
+/** A run in a store, from hermes, Jepsen or Maelstrom, as the pages show it. */
 import { open, stat } from 'node:fs/promises';
 import { join, relative, resolve, sep } from 'node:path';
 import { jepsenRuns } from '../../history/jepsen-store.ts';
@@ -6,13 +6,13 @@ import { runsIn } from '../../history/store.ts';
 import { type KeptRun, readKept } from '../../kv/replay/kept-runs.ts';
 
 export interface StoredRun extends KeptRun {
-  /** Its path in the store, with slashes: `rmw/20261222T201357Z-2`. */
+  /** The run's slash-separated path in the store, such as `rmw/20261222T201357Z-2`. */
   readonly id: string;
-  /** True: a test of Jepsen or Maelstrom. */
+  /** Whether it is a Jepsen or Maelstrom test. */
   readonly foreign: boolean;
 }
 
-/** Reads each run once, and again when it has changed. */
+/** A cache of a store's runs. A run is reread only when it has changed. */
 export class StoredRuns {
   readonly store: string;
   readonly #known = new Map<string, { readonly stamp: string; readonly run: StoredRun }>();
@@ -21,7 +21,7 @@ export class StoredRuns {
     this.store = resolve(store);
   }
 
-  /** The newest first. */
+  /** Returns all runs, newest first. */
   async all(): Promise<StoredRun[]> {
     const foreign = new Set(await jepsenRuns(this.store));
     const dirs = new Set([...(await runsIn(this.store)), ...foreign]);
@@ -30,7 +30,7 @@ export class StoredRuns {
     return runs.toSorted((a, b) => (a.startedAt < b.startedAt ? 1 : -1));
   }
 
-  /** The run whose folder, or something in it, has this path in the store. */
+  /** Returns the run that contains a path in the store. */
   async at(path: string): Promise<StoredRun | undefined> {
     return (await this.all()).find(({ id }) => path === id || path.startsWith(`${id}/`));
   }
@@ -50,22 +50,22 @@ export class StoredRuns {
   }
 }
 
-/** A text that changes when files come or go, and when results are written. */
+/** Returns a fingerprint that changes when files are added or removed and when results are written. */
 async function stampOf(dir: string): Promise<string> {
   const files = ['', 'results.json', 'results.edn'].map((name) => join(dir, name));
   const found = await Promise.all(files.map((file) => stat(file).catch(() => undefined)));
   return found.map((file) => file?.mtimeMs ?? 0).join(' ');
 }
 
-/** Corrects what was read of a test of Jepsen, whose folder has other files than ours. */
+/** Fills in the details of a Jepsen test, whose directory has a different layout. */
 async function asForeign({ broken: _, ...kept }: KeptRun): Promise<KeptRun> {
   const valid = lastVerdict(await endOf(join(kept.dir, 'results.edn')));
   const maelstrom = await stat(join(kept.dir, 'node-logs')).catch(() => undefined);
-  const what = `a test of ${maelstrom === undefined ? 'Jepsen' : 'Maelstrom'}`;
+  const what = `${maelstrom === undefined ? 'Jepsen' : 'Maelstrom'} test`;
   return { ...kept, seed: null, what, valid, goesOn: false };
 }
 
-/** The last `:valid?` of the results is that of the test. */
+/** Returns the overall verdict, which is the last `:valid?` in the results. */
 function lastVerdict(text: string): StoredRun['valid'] {
   const [, word] = /:valid\? :?(true|false|unknown)(?![\s\S]*:valid\? )/.exec(text) ?? [];
   return word === undefined ? null : word === 'unknown' ? word : word === 'true';

@@ -1,4 +1,4 @@
-/** Check: a history is dropped, pasted or chosen, judged in a worker, and shown as the reports show it. */
+/** The Check view. A dropped, pasted or selected history is checked in a worker and shown as a report. */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { count } from '../../../base/figures.ts';
 import type { Given } from '../given.ts';
@@ -7,7 +7,7 @@ import { ReportFrame } from './report-frame.tsx';
 import { type Check, type Standing, useCheck } from './use-check.ts';
 
 interface CheckProps {
-  /** What was dropped or pasted; undefined: nothing yet. */
+  /** The dropped or pasted file, if any. */
   readonly given: Given | undefined;
   onGive(given: Given): void;
 }
@@ -30,11 +30,11 @@ export function CheckView({ given, onGive }: CheckProps) {
       <section class={standing.is === 'idle' ? 'drop' : 'drop small'} aria-label="A history">
         {standing.is === 'idle' && (
           <>
-            <h1>Did any client get a wrong answer?</h1>
+            <h1>Check a history for consistency violations</h1>
             <p>
-              Drop a recorded history here, or paste it: what clients of a database asked, when, and
-              what they were told. Hermes says whether any order of the operations explains the
-              answers, and shows the few that none does.
+              Drop or paste a recorded history: the operations that clients invoked, their timing
+              and their results. Hermes checks whether some order of the operations explains the
+              results, and if not, shows the operations that conflict.
             </p>
           </>
         )}
@@ -65,9 +65,8 @@ export function CheckView({ given, onGive }: CheckProps) {
           </label>
         </div>
         <p class="soft">
-          Jepsen, Elle, Porcupine, Maelstrom, JSON, CSV; gzipped too.{' '}
-          <b>Nothing is sent anywhere</b>: this page may not open a connection, and works without a
-          network.
+          Accepts Jepsen, Elle, Porcupine, Maelstrom, JSON and CSV files, optionally gzipped.{' '}
+          <b>Nothing is uploaded</b>: this page cannot make network requests and works offline.
         </p>
         <Examples
           onChoose={({ name, text, flags: how }) => {
@@ -102,7 +101,7 @@ function Examples({
   );
 }
 
-/** What is said while a check is under way, and when it came to nothing. */
+/** Shows the progress of a running check, or its error. */
 function Progress({ check: { standing, stop } }: { readonly check: Check }) {
   switch (standing.is) {
     case 'idle':
@@ -117,7 +116,7 @@ function Progress({ check: { standing, stop } }: { readonly check: Check }) {
     case 'drawing':
       return (
         <p>
-          <b>{standing.judged.words}</b>. Drawing it…
+          <b>{standing.judged.words}</b>. Rendering the report…
         </p>
       );
     case 'busy': {
@@ -142,8 +141,8 @@ function howFar({ asked, progress }: Extract<Standing, { is: 'busy' }>): {
   const { read, done = 0, of = 0 } = progress ?? {};
   if (read !== undefined && read < 1) return { text: `reading ${asked.name}`, part: read };
   return of > 1
-    ? { text: `judged ${count(done)} of ${count(of)} keys`, part: done / of }
-    : { text: `judging ${asked.name}` };
+    ? { text: `checked ${count(done)} of ${count(of)} keys`, part: done / of }
+    : { text: `checking ${asked.name}` };
 }
 
 function Report({ standing }: { readonly standing: Extract<Standing, { is: 'done' }> }) {
@@ -151,7 +150,7 @@ function Report({ standing }: { readonly standing: Extract<Standing, { is: 'done
   return (
     <>
       <p class="soft row">
-        <span>Judged and drawn in {took}.</span>
+        <span>Checked and rendered in {took}.</span>
         <a
           href={`data:text/html;charset=utf-8,${encodeURIComponent(html)}`}
           download={besides(asked.name)}
@@ -164,7 +163,7 @@ function Report({ standing }: { readonly standing: Extract<Standing, { is: 'done
   );
 }
 
-/** `mine.jsonl.gz` → `mine.check.html`, as `hermes check` names the page beside a history. */
+/** Derives the report's file name as `hermes check` does, such as `mine.check.html` from `mine.jsonl.gz`. */
 function besides(name: string): string {
   return `${name.replace(/(\.(jsonl|json|edn|log|csv|tsv|txt))?(\.gz)?$/, '')}.check.html`;
 }

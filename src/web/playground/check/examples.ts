@@ -1,4 +1,4 @@
-/** Five histories to begin with, one of each kind, in as many formats. */
+/** An example history. The five examples cover different models and file formats. */
 import counter from './examples/counter.json?raw';
 import lock from './examples/lock.csv?raw';
 import onCall from './examples/on-call.edn?raw';
@@ -7,32 +7,37 @@ import store from './examples/store.jsonl?raw';
 
 export interface Example {
   readonly name: string;
-  /** What is in it, for people. */
+  /** The description shown to the user. */
   readonly about: string;
   readonly text: string;
-  /** As `hermes check` takes them. */
+  /** The flags for `hermes check`. */
   readonly flags: string;
 }
 
 export const EXAMPLES: readonly Example[] = [
   {
     name: 'store.jsonl',
-    about: 'A replicated store under faults: is every read fresh?',
+    about: 'A replicated store under faults: are any reads stale?',
     text: store,
     flags: '',
   },
-  { name: 'lock.csv', about: 'A lock, as a table: was it held by two?', text: lock, flags: '' },
+  {
+    name: 'lock.csv',
+    about: 'A lock, in CSV: did two clients hold it at once?',
+    text: lock,
+    flags: '',
+  },
   {
     name: 'queue.jsonl',
-    about: 'Orders in a queue: was one handed out twice?',
+    about: 'A queue: was an order delivered twice?',
     text: queue,
     flags: '--model queue',
   },
   {
     name: 'on-call.edn',
-    about: 'Transactions of Jepsen: two doctors go off call',
+    about: 'Jepsen transactions: two doctors go off call',
     text: onCall,
     flags: '',
   },
-  { name: 'counter.json', about: 'A counter that is right', text: counter, flags: '' },
+  { name: 'counter.json', about: 'A correct counter', text: counter, flags: '' },
 ];

@@ -1,4 +1,4 @@
-/** Flags of `hermes check` as text, for the field beside the file: what they say of a job. */
+/** Parses the `hermes check` flags typed into the page's text field. */
 import { didYouMean } from '../../../base/nearest.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { columnMap } from '../../../history/formats/fields.ts';
@@ -16,7 +16,7 @@ const LISTS = ['checker', 'consistency-models'];
 const SWITCHES = ['wfr-keys', 'sequential-keys', 'linearizable-keys'];
 const KNOWN = [...Object.keys(CHOICES), 'model', ...LISTS, 'init', 'map', ...SWITCHES];
 
-/** Throws a `UserError` for what is no such flag. */
+/** Builds a check job. Throws a `UserError` on an unknown flag. */
 export function jobOf(path: string, text: string): CheckJob {
   const typed = parse(text);
   const map = typed.get('map');
@@ -25,7 +25,7 @@ export function jobOf(path: string, text: string): CheckJob {
   return { path, ...judgedBy(flags), map: map === undefined ? undefined : columnMap(map) };
 }
 
-/** `--name value` or `--name=value`, quoted as in a shell. */
+/** Parses `--name value` and `--name=value` with shell-style quoting. */
 function parse(text: string): Map<string, string> {
   const found = new Map<string, string>();
   let rest = text.trim();
@@ -34,8 +34,8 @@ function parse(text: string): Map<string, string> {
     const name = flag?.[1] ?? '';
     if (flag === null || !KNOWN.includes(name))
       throw new UserError(
-        `${rest.split(/\s/)[0]} says nothing here.`,
-        `${didYouMean(name, KNOWN)}There are ${KNOWN.map((known) => `--${known}`).join(', ')}.`,
+        `Unknown flag ${rest.split(/\s/)[0]}.`,
+        `${didYouMean(name, KNOWN)}Supported flags: ${KNOWN.map((known) => `--${known}`).join(', ')}.`,
       );
     found.set(name, (flag[2] ?? '').replace(/^(['"])(.*)\1$/s, '$2'));
     rest = rest.slice(flag[0].length);
@@ -48,5 +48,5 @@ function valueOf(name: string, text: string): string | readonly string[] | true 
   if (LISTS.includes(name)) return [text];
   const choices = CHOICES[name];
   if (choices === undefined || choices.includes(text)) return text;
-  throw new UserError(`--${name} ${text} is no choice.`, `Choose ${choices.join(', ')}.`);
+  throw new UserError(`Invalid --${name} "${text}".`, `Choose ${choices.join(', ')}.`);
 }

@@ -1,4 +1,4 @@
-/** One file judged as `hermes check` does it, and its report as that command writes it. Runs in the worker. */
+/** A request to check one file and render its report, as `hermes check` does. It is handled in the worker. */
 import { capital } from '../../../base/figures.ts';
 import { shellWord } from '../../../base/shell-word.ts';
 import type { CheckProgress } from '../../../checkers/linearizable.ts';
@@ -18,17 +18,20 @@ import { jobOf } from './flags.ts';
 export interface Asked {
   readonly name: string;
   readonly file: Blob;
-  /** As `hermes check` takes them. */
+  /** The flags for `hermes check`. */
   readonly flags: string;
 }
 
 export interface Judged {
   readonly valid: CheckDocument['valid'];
-  /** One line. */
+  /** A one-line summary of the verdict. */
   readonly words: string;
 }
 
-/** The report as a page; `onVerdict` is told before it is drawn. Throws a `UserError`. */
+/**
+ * Checks a file and returns the report's HTML, calling `onVerdict` before rendering it. Throws a `UserError` on invalid
+ * input.
+ */
 export async function judgeFile(
   { name, file, flags }: Asked,
   onProgress: (progress: CheckProgress) => void,

@@ -1,4 +1,4 @@
-/** A report as `hermes check` writes it, as high as it is, so that the page scrolls and not the frame. */
+/** Shows a report in an iframe that grows to fit its content, so that the page scrolls instead of the frame. */
 import { useEffect, useRef } from 'preact/hooks';
 
 export function ReportFrame({ html }: { readonly html: string }) {
@@ -23,5 +23,5 @@ export function ReportFrame({ html }: { readonly html: string }) {
       watch?.disconnect();
     };
   }, []);
-  return <iframe ref={frame} class="report" title="Report of the check" srcdoc={html} />;
+  return <iframe ref={frame} class="report" title="Check report" srcdoc={html} />;
 }

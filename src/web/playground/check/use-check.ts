@@ -1,4 +1,4 @@
-/** A check under way, as the view shows it. The worker is ended with whatever it is at. */
+/** The state of a check, as the view shows it. */
 import { useRef, useState } from 'preact/hooks';
 import { duration } from '../../../base/figures.ts';
 import type { CheckProgress } from '../../../checkers/linearizable.ts';
@@ -21,7 +21,7 @@ export type Standing =
 export interface Check {
   readonly standing: Standing;
   begin(asked: Asked): void;
-  /** Ends it without a verdict. */
+  /** Cancels the check by terminating its worker. */
   stop(): void;
 }
 
@@ -43,7 +43,7 @@ export function useCheck(): Check {
       setStanding(after(data, asked, began)),
     );
     own.addEventListener('error', ({ message }) =>
-      setStanding({ is: 'refused', asked, message, hint: 'The check broke off.' }),
+      setStanding({ is: 'refused', asked, message, hint: 'The check stopped unexpectedly.' }),
     );
     own.postMessage(asked);
   };

@@ -1,4 +1,4 @@
-/** The worker that judges: the same script as the page's, started once more without a document. */
+/** A message from the checker's worker, which runs the page's own script without a document. */
 import { UserError } from '../../../base/user-error.ts';
 import type { CheckProgress } from '../../../checkers/linearizable.ts';
 import { type Asked, type Judged, judgeFile } from './judge-file.ts';
@@ -7,12 +7,12 @@ export type Answer =
   | { readonly type: 'progress'; readonly progress: CheckProgress }
   | { readonly type: 'judged'; readonly judged: Judged }
   | { readonly type: 'page'; readonly html: string }
-  /** `hint`: what its user can do about it. */
+  /** An error, with an optional hint on how to fix it. */
   | { readonly type: 'refused'; readonly message: string; readonly hint: string | undefined };
 
 const PROGRESS_MS = 100;
 
-/** Waits for files, each as an `Asked`. */
+/** Handles check requests from the page. */
 export function listen(): void {
   const post = (answer: Answer): void => postMessage(answer);
   let told = 0;
@@ -26,7 +26,7 @@ export function listen(): void {
       (html) => post({ type: 'page', html }),
       (error: unknown) => {
         const { message } = error as Error;
-        const hint = error instanceof UserError ? error.hint : 'This is a mistake of hermes.';
+        const hint = error instanceof UserError ? error.hint : 'This is a bug in hermes.';
         post({ type: 'refused', message, hint });
       },
     );

@@ -1,18 +1,18 @@
 /**
- * `history/blocks.ts` in a browser: the bytes of a file that somebody dropped, block by block, unpacked where they
- * are gzipped.
+ * The browser substitute for `history/blocks.ts`. It reads a dropped file in blocks and decompresses it if it is
+ * gzipped.
  */
 import { type Between, EMPTY, type Take, feeding } from '../../../history/feeding.ts';
 
 const BLOCK = 1 << 20;
 const opened = new Map<string, Blob>();
 
-/** From now on the file of that name is this one. */
+/** Registers a file under a name. */
 export function open(name: string, file: Blob): void {
   opened.set(name, file);
 }
 
-/** As the one that it stands for. */
+/** Behaves like `eachBlock` in `history/blocks.ts`. */
 export async function eachBlock(path: string, take: Take, between?: Between): Promise<boolean> {
   const file = opened.get(path);
   if (file === undefined) throw Object.assign(new Error(`no file ${path}`), { code: 'ENOENT' });
@@ -45,7 +45,7 @@ async function* unpacked(file: Blob): AsyncGenerator<Uint8Array<ArrayBuffer>> {
       yield value as Uint8Array<ArrayBuffer>;
     }
   } catch (error) {
-    throw Object.assign(new Error('its gzip is damaged', { cause: error }), {
+    throw Object.assign(new Error('the gzip data is corrupt', { cause: error }), {
       code: 'Z_BUF_ERROR',
     });
   } finally {

@@ -1,4 +1,7 @@
-/** `node:buffer` in a browser. Long texts are decoded by the browser itself, which is many times faster. */
+/**
+ * The browser substitute for `node:buffer`. Long strings are decoded with `TextDecoder`, which is many times faster
+ * than the polyfill.
+ */
 import { Buffer } from 'buffer/';
 
 const LONG = 64;

@@ -1,2 +1,2 @@
-/** `report/columns.ts` in a browser, which breaks lines by itself. */
+/** The browser substitute for `report/columns.ts`. The browser wraps lines itself. */
 export const COLUMNS = 10_000;

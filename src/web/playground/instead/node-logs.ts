@@ -1,4 +1,4 @@
-/** `checkers/analyze/node-logs.ts` in a browser: beside a dropped file lie no logs. */
+/** The browser substitute for `checkers/analyze/node-logs.ts`. A dropped file has no node logs. */
 export async function judgeNodeLogs(): Promise<[]> {
   return [];
 }

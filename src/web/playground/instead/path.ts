@@ -1,2 +1,2 @@
-/** `node:path` in a browser, as far as histories and reports need it. */
+/** The browser substitute for the parts of `node:path` that histories and reports use. */
 export { basename, relative } from 'pathe';

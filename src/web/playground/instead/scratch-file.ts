@@ -1,4 +1,4 @@
-/** `history/scratch-file.ts` in a browser, which has no disk: the pieces stay in memory. */
+/** The browser substitute for `history/scratch-file.ts`, which keeps its chunks in memory. */
 export class ScratchFile {
   readonly #pieces: Int32Array[] = [];
 

@@ -1,4 +1,4 @@
-/** `node:timers/promises` in a browser. */
+/** The browser substitute for `node:timers/promises`. */
 export function setImmediate(): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve));
 }

@@ -7,8 +7,8 @@ export function isPath(word: string): boolean {
 
 export async function loadModel(path: string): Promise<never> {
   throw new UserError(
-    `${path} is a file of code, and this page runs none but its own.`,
-    'hermes check takes models and checkers from files.',
+    `Cannot load ${path}: this page does not run user code.`,
+    'Use hermes check to load models and checkers from files.',
   );
 }
 

@@ -1,4 +1,4 @@
-/** What can be done to the node or the message that was chosen. */
+/** Shows the actions available for the selected node or message. */
 import type { NodeName } from '../../../base/operation.ts';
 import type { Flight, Frame } from '../../../kv/scene/frames.ts';
 import type { Chosen } from './scene-drawing.tsx';
@@ -10,11 +10,11 @@ export function ChosenPanel({ play, chosen }: { readonly play: Play; readonly ch
   if (play.stage.scene.told !== undefined)
     return (
       <p class="soft">
-        This story is told as it was found. Play the protocol yourself, below, to disturb it.
+        This is a fixed recording. To inject your own faults, choose a protocol below.
       </p>
     );
   if (chosen === undefined)
-    return <p class="soft">Click a node, a message or a link to do something to it.</p>;
+    return <p class="soft">Click a node, a message or a link to act on it.</p>;
   if ('node' in chosen)
     return <NodePanel play={play} name={chosen.node} frame={frame} under={under} />;
   const flight = under.find(({ id }) => id === chosen.message);
@@ -55,7 +55,7 @@ function NodePanel({ play, name, frame, under }: NodePanelProps) {
           </>
         ) : (
           <button type="button" onClick={() => play.perform({ do: 'restart', node })}>
-            Start again
+            Restart
           </button>
         )}
         {names.map((other, i) => {
@@ -68,7 +68,7 @@ function NodePanel({ play, name, frame, under }: NodePanelProps) {
               aria-pressed={isCut}
               onClick={() => play.perform({ do: isCut ? 'heal' : 'cut', node, other: i })}
             >
-              {isCut ? `Heal the link to ${other}` : `Cut off from ${other}`}
+              {isCut ? `Heal the link to ${other}` : `Cut the link to ${other}`}
             </button>
           );
         })}

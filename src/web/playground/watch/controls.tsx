@@ -1,4 +1,4 @@
-/** Play, pause, steps, speed, and the place in the story. */
+/** The playback controls: play, pause, step, speed and position. */
 import type { Play } from './use-play.ts';
 
 export function Controls({ play }: { readonly play: Play }) {
@@ -6,7 +6,7 @@ export function Controls({ play }: { readonly play: Play }) {
   const wrong = stage.wrong?.frame;
   const end = Math.max(at, wrong ?? 0, Math.min(stage.frames.length - 1, 40));
   return (
-    <div class="controls row" role="group" aria-label="Playing">
+    <div class="controls row" role="group" aria-label="Playback">
       <button type="button" aria-label="Back to the beginning" onClick={() => play.seek(0)}>
         |◀
       </button>

@@ -1,4 +1,6 @@
-/** What is wrong with the protocol as published, as stories. The bundler puts the finished list in this place. */
+/**
+ * Builds the stories that show the bugs in the published protocol. The bundler replaces this module with its result.
+ */
 import { FINDINGS } from '../../../kv/protocols/hermes/findings.ts';
 import { namedTrace } from '../../../kv/replay/named-trace.ts';
 import { sceneOfTrace } from '../../../kv/replay/told-trace.ts';

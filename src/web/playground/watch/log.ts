@@ -1,4 +1,4 @@
-/** The log of a node, from the lines in which scripts print it. */
+/** An entry in a node's log, parsed from its status lines. */
 
 export interface LogEntry {
   readonly index: number;
@@ -6,10 +6,10 @@ export interface LogEntry {
   readonly committed: boolean;
 }
 
-/** Entries that are drawn, the last ones. */
+/** The number of most recent entries that are drawn. */
 const DRAWN = 6;
 
-/** None for a protocol without a log. */
+/** Returns the last entries of a node's log, or none if the protocol has no log. */
 export function logOf(lines: ReadonlyMap<string, string>): LogEntry[] {
   const committed = Number(lines.get('committed') ?? 0);
   const entries = [...lines].flatMap(([name, text]): LogEntry[] => {

@@ -1,4 +1,4 @@
-/** Where things stand in the drawing, in pixels: nodes on a circle, messages on their way between them. */
+/** The layout of the diagram in pixels, with nodes on a circle and messages in flight between them. */
 import type { NodeName } from '../../../base/operation.ts';
 import type { Flight } from '../../../kv/scene/frames.ts';
 
@@ -10,7 +10,7 @@ export interface Point {
 export interface Places {
   readonly width: number;
   readonly height: number;
-  /** Of a node. */
+  /** The radius of a node. */
   readonly radius: number;
   readonly nodes: ReadonlyMap<NodeName, Point>;
 }
@@ -28,10 +28,13 @@ export function placesOf(names: readonly NodeName[], width: number): Places {
   return { width, height, radius, nodes: new Map(nodes) };
 }
 
-/** A message that has no end yet is taken to need so many steps. */
+/** The number of steps assumed for a message whose delivery is not yet known. */
 const LONG = 12;
 
-/** Where a message is at that place of the story. Those that meet pass each other. */
+/**
+ * Returns a message's position at a point in the playback. Messages in opposite directions are offset so that they pass
+ * each other.
+ */
 export function placeOf(flight: Flight, { nodes, radius }: Places, place: number): Point {
   const [from, to] = [nodes.get(flight.from), nodes.get(flight.to)];
   if (from === undefined || to === undefined) return { x: 0, y: 0 };

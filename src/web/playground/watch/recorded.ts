@@ -1,4 +1,4 @@
-/** Files that can be watched: messages of Maelstrom's nodes (`messages.jsonl`), traces of replicas (`trace.jsonl`). */
+/** Converts recordings to scenes: Maelstrom journals (`messages.jsonl`) and replica traces (`trace.jsonl`). */
 import type { ShownEvent, TraceEvent } from '../../../base/trace-event.ts';
 import { lettersOf, traceOf } from '../../../maelstrom/explain/matter.ts';
 import { parseJson } from '../../../harness/wire/node-protocol/json.ts';
@@ -8,11 +8,11 @@ import { parseTraceLine } from '../../../kv/trace/parse-trace.ts';
 import { type Scene, toldScene } from '../../../kv/scene/scene.ts';
 import type { Given } from '../given.ts';
 
-/** What is read of a file, and played of it. */
+/** The limits on the bytes read from a file and on the events played. */
 const MOST_BYTES = 32e6;
 const MOST_EVENTS = 20_000;
 
-/** Undefined: it is no such file. */
+/** Returns the scene for a recording, or undefined if the file is not one. */
 export async function sceneOfFile({ name, file }: Given): Promise<Scene | undefined> {
   const begin = await file.slice(0, 200).text();
   const isJournal = /^\{"at":\d+,"type":"(send|recv|lost)","id":\d+/.test(begin);
@@ -25,7 +25,7 @@ export async function sceneOfFile({ name, file }: Given): Promise<Scene | undefi
   const shown = all.filter((event): event is ShownEvent => !RECORDS.has(event.type));
   const events = shown.slice(0, MOST_EVENTS);
   const cut = events.length < shown.length || file.size > MOST_BYTES;
-  const title = `${name}${cut ? `, its first ${events.length} events` : ''}`;
+  const title = `${name}${cut ? `, first ${events.length} events` : ''}`;
   return toldScene(PROTOCOL_NAMES[0] as string, [], { title, events });
 }
 

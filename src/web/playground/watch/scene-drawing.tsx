@@ -1,4 +1,4 @@
-/** The drawing: nodes, the links between them, and messages, which move at the rate of the screen. */
+/** Draws the nodes, the links between them, and the messages, which are animated at the display's frame rate. */
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { cut } from '../../../base/cut.ts';
 import type { NodeName } from '../../../base/operation.ts';
@@ -7,7 +7,7 @@ import { logOf } from './log.ts';
 import { type Places, type Point, placeOf, placesOf } from './places.ts';
 import type { Play } from './use-play.ts';
 
-/** What is chosen: a node by its name, or a message by its id. */
+/** The selected node or message, if any. */
 export type Chosen = { readonly node: NodeName } | { readonly message: string } | undefined;
 
 interface DrawingProps {
@@ -29,7 +29,7 @@ export function SceneDrawing({ play, chosen, onChoose }: DrawingProps) {
         width={places.width}
         height={places.height}
         role="group"
-        aria-label="The cluster: choose a node to do something to it"
+        aria-label="The cluster. Select a node to act on it."
       >
         <Links places={places} names={names} frame={frame} play={play} />
         <Messages play={play} frame={frame} places={places} onChoose={onChoose} />
@@ -68,7 +68,7 @@ interface LinksProps {
   readonly play: Play;
 }
 
-/** A click cuts a link, or heals it. With the keyboard that is done at a node. */
+/** Draws the links. Clicking one cuts or heals it; keyboard users do that from a node's panel. */
 function Links({ places, names, frame, play }: LinksProps) {
   const pairs = names.flatMap((a, i) => names.slice(i + 1).map((b) => [a, b] as const));
   return (
@@ -138,7 +138,7 @@ function Messages({ play, frame, places, onChoose }: MessagesProps) {
   );
 }
 
-/** Moves what is drawn to where it is now. */
+/** Moves the message elements to their current positions. */
 function put(
   group: SVGGElement | null,
   { flying, places }: { readonly flying: readonly Flight[]; readonly places: Places },
@@ -152,12 +152,12 @@ function put(
   }
 }
 
-/** So many messages are drawn without their names, which are then seen when one is pointed at. */
+/** Above this many messages, labels appear only on hover. */
 const MANY = 14;
 
 interface MessageProps {
   readonly flight: Flight;
-  /** Sent in one of the steps that show what is wrong. */
+  /** Whether the message was sent in a step that is part of the violation. */
   readonly matters: boolean;
   onChoose(): void;
 }
@@ -228,10 +228,10 @@ function Node({ view, at, radius, isChosen, onChoose }: NodeProps) {
   );
 }
 
-/** Letters for which there is room above a node. */
+/** The number of characters that fit above a node. */
 const ROOM = 16;
 
-/** The last entries of its log, the committed ones filled, each with its term. */
+/** Draws the last log entries with their terms. Committed entries are filled. */
 function Log({ view, y }: { readonly view: NodeView; readonly y: number }) {
   const entries = logOf(view.lines);
   const width = 15;

@@ -1,4 +1,4 @@
-/** What is played: protocol, nodes, seed, rules, mistake. */
+/** The form that selects the scene's protocol, node count, seed, mode and injected bug. */
 import type { ComponentChildren } from 'preact';
 import { loadProtocol, PROTOCOL_NAMES } from '../../../kv/protocols/protocols.ts';
 import { FEWEST_NODES, MOST_NODES, type Scene } from '../../../kv/scene/scene.ts';
@@ -19,8 +19,8 @@ export function Setup({ scene, onChange }: SetupProps) {
   const usual = protocol?.modes[0]?.name;
   const about = protocol?.bugs.find(({ name }) => name === bug)?.breaks;
   return (
-    <section class="setup" aria-label="What is played">
-      <h2>Play something else</h2>
+    <section class="setup" aria-label="Scene settings">
+      <h2>Choose another scene</h2>
       <p class="row">
         <Choice
           name="Protocol"
@@ -62,9 +62,9 @@ export function Setup({ scene, onChange }: SetupProps) {
               change({ bugs: name === PUBLISHED ? published : name === '' ? [] : [name] })
             }
           >
-            <option value="">all kept</option>
+            <option value="">correct</option>
             {protocol.published !== undefined && option(PUBLISHED)}
-            <optgroup label="With a planted mistake">
+            <optgroup label="With an injected bug">
               {protocol.bugs.map(({ name, zoo }) => (
                 <option key={name} value={name}>{`${zoo} ${name}`}</option>
               ))}
@@ -73,8 +73,7 @@ export function Setup({ scene, onChange }: SetupProps) {
         )}
       </p>
       <p class="soft">
-        {protocol?.name}: {protocol?.about}.{' '}
-        {about === undefined ? '' : `Planted mistake: ${about}.`}
+        {protocol?.name}: {protocol?.about}. {about === undefined ? '' : `Injected bug: ${about}.`}
       </p>
     </section>
   );

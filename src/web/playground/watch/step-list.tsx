@@ -1,9 +1,9 @@
-/** The last steps in words; those that show what is wrong are marked. */
+/** Lists the most recent steps and highlights those involved in the violation. */
 import { stepWords } from '../../../kv/scene/event-words.ts';
 import type { Frame } from '../../../kv/scene/frames.ts';
 import type { Play } from './use-play.ts';
 
-/** Steps before the one that is shown. */
+/** The number of recent steps that are listed. */
 const BEFORE = 11;
 
 export function StepList({ play }: { readonly play: Play }) {

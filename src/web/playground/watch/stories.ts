@@ -1,35 +1,38 @@
-/** Scenes to begin with: each ends soon with a client that got a wrong answer. The first is what a newcomer sees. */
+/** An introductory scene that quickly reaches a consistency violation. The first one is the default. */
 export interface Story {
   readonly about: string;
-  /** The planted mistake, for somebody who does not know the protocol; absent: as the protocol says it. */
+  /**
+   * A description of the injected bug for readers who do not know the protocol. The default is the protocol's own
+   * description.
+   */
   readonly plain?: string;
-  /** As the address has it. */
+  /** The scene, in URL fragment syntax. */
   readonly scene: string;
-  /** Step at which it went wrong. */
+  /** The step at which the violation occurs. */
   readonly wrong: number;
 }
 
 export const STORIES: readonly Story[] = [
   {
-    about: 'Answered too early',
-    plain: 'a server says that a write is done before all the others have heard of it',
+    about: 'Acknowledged too early',
+    plain: 'a server acknowledges a write before all the others have received it',
     scene: 'protocol=hermes&nodes=3&seed=3&bug=commit-before-all-acks',
     wrong: 8,
   },
   {
-    about: 'No real majority',
-    plain: 'a server asks one other too few, and takes that for a majority',
+    about: 'Quorum too small',
+    plain: 'a server treats one response fewer than a majority as a quorum',
     scene: 'protocol=abd&nodes=3&seed=5&bug=one-too-few',
     wrong: 7,
   },
   {
-    about: 'A chain read too soon',
-    plain: 'a server shows a value that not all the others have yet',
+    about: 'Dirty read in a chain',
+    plain: 'a server returns a value that has not reached all the others',
     scene: 'protocol=craq&nodes=3&seed=1&bug=read-dirty',
     wrong: 26,
   },
   {
-    about: 'Reads that may be old',
+    about: 'Stale reads',
     scene: 'protocol=zab&nodes=3&seed=8&mode=local',
     wrong: 11,
   },

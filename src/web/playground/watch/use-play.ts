@@ -1,10 +1,10 @@
-/** A scene being played: where it is, how fast it goes, and what is done to it. */
+/** The playback state of a scene: its position, its speed and the user's actions. */
 import { useCallback, useEffect, useRef, useState } from 'preact/hooks';
 import { playScene } from '../../../kv/scene/play-scene.ts';
 import type { Played } from '../../../kv/scene/played.ts';
 import type { Act, Scene } from '../../../kv/scene/scene.ts';
 
-/** Frames that are made ahead, so that messages know when they will arrive. */
+/** The number of frames simulated in advance, so that each message's arrival is known when it is drawn. */
 const AHEAD = 60;
 export const SPEEDS = [0.5, 1, 2, 4, 8, 16, 32] as const;
 
@@ -12,18 +12,18 @@ export type Deed = Act extends infer A ? (A extends Act ? Omit<A, 'at'> : never)
 
 export interface Play {
   readonly stage: Played;
-  /** The frame that is shown. */
+  /** The index of the current frame. */
   readonly at: number;
   readonly playing: boolean;
-  /** Frames a second. */
+  /** The speed in frames per second. */
   readonly speed: number;
   seek(at: number): void;
   toggle(): void;
-  /** One step faster or slower. */
+  /** Changes the speed by one level. */
   hurry(by: 1 | -1): void;
   perform(deed: Deed): void;
   begin(scene: Scene): void;
-  /** Moves on by so many seconds; the place within the story, of which `at` is the whole part. */
+  /** Advances playback by `seconds` and returns the fractional position, whose integer part is `at`. */
   move(seconds: number): number;
 }
 

@@ -1,4 +1,4 @@
-/** What is to be said of the answers so far. */
+/** Shows the verdict on the responses so far. */
 import { useEffect, useState } from 'preact/hooks';
 import { capital } from '../../../base/figures.ts';
 import { packScene } from '../../../kv/scene/scene-link.ts';
@@ -14,12 +14,14 @@ export function Verdict({ play }: { readonly play: Play }) {
       <div class="verdict bad-news" role="alert">
         <h2>
           <span class="bad">✘</span>{' '}
-          {stage.scene.told === undefined ? 'A client got a wrong answer' : 'Here it goes wrong'}
+          {stage.scene.told === undefined
+            ? 'A client observed a violation'
+            : 'The violation occurs here'}
         </h2>
         <p>{capital(wrong.why)}</p>
         {mode !== undefined && !mode.promises.includes('linearizable') && (
           <p class="soft">
-            These reads promise no more than {mode.promises.join(', ').replaceAll('-', ' ')}.
+            These reads guarantee only {mode.promises.join(', ').replaceAll('-', ' ')}.
           </p>
         )}
         <Again play={play} />
@@ -30,14 +32,14 @@ export function Verdict({ play }: { readonly play: Play }) {
   return (
     <div class="verdict">
       <h2>
-        <span class="good">✔</span> So far every answer is right
+        <span class="good">✔</span> No violation so far
       </h2>
       {inside !== undefined && <p class="soft">No client has noticed yet, but {inside}.</p>}
     </div>
   );
 }
 
-/** The same scene for somebody else, and in a terminal. */
+/** Offers a link and a command that reproduce the scene. */
 function Again({ play }: { readonly play: Play }) {
   const [copied, setCopied] = useState(false);
   const [packed, setPacked] = useState('');
@@ -48,7 +50,7 @@ function Again({ play }: { readonly play: Play }) {
     <>
       <p class="row">
         <button type="button" onClick={() => play.seek(0)}>
-          From the beginning
+          Restart
         </button>
         <button
           type="button"

@@ -1,4 +1,7 @@
-/** Watch: a small cluster at work, which somebody may disturb; the page stops where a client got a wrong answer. */
+/**
+ * The Watch view, which plays a small cluster that the user can inject faults into. Playback stops when a client
+ * observes a violation.
+ */
 import { useEffect, useState } from 'preact/hooks';
 import { UserError } from '../../../base/user-error.ts';
 import { formatScene, parseScene, type Scene } from '../../../kv/scene/scene.ts';
@@ -14,9 +17,9 @@ import { usePlay } from './use-play.ts';
 import { Verdict } from './verdict.tsx';
 
 interface WatchProps {
-  /** The scene as the address has it; empty: the first story. */
+  /** The scene from the URL fragment. If it is empty, the first story plays. */
   readonly text: string;
-  /** Instead: one that came from a file. */
+  /** A scene loaded from a file, which takes precedence. */
   readonly story?: Scene | undefined;
 }
 
@@ -24,10 +27,10 @@ export function WatchView({ text, story }: WatchProps) {
   const [{ scene, problem }] = useState(() => (story ? { scene: story } : sceneIn(text)));
   const play = usePlay(scene, !matchMedia('(prefers-reduced-motion: reduce)').matches);
   const [chosen, setChosen] = useState<Chosen>();
-  // A recorded run is too long for an address.
+  // A recorded run is too long for a URL.
   const written = play.stage.scene === story ? text : formatScene(play.stage.scene);
   useEffect(() => {
-    // A newcomer's address stays short, until something is changed.
+    // The URL stays short until the user changes something.
     if (written === text || (text === '' && written === STORIES[0]?.scene)) return undefined;
     let isOld = false;
     void packScene(written).then((packed) => {
@@ -70,11 +73,11 @@ function sceneIn(text: string): { scene: Scene; problem?: string } {
   } catch (error) {
     const { message } = error as Error;
     const hint = error instanceof UserError ? (error.hint ?? '') : '';
-    return { scene: first, problem: `This address holds no scene: ${message} ${hint}` };
+    return { scene: first, problem: `This URL does not contain a valid scene: ${message} ${hint}` };
   }
 }
 
-/** Space plays, arrows step, plus and minus change the speed. */
+/** Binds the keys: space plays or pauses, the arrows step, and plus and minus change the speed. */
 function useKeys(play: ReturnType<typeof usePlay>): void {
   useEffect(() => {
     const press = (event: KeyboardEvent): void => {
