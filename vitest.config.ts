@@ -4,7 +4,7 @@ import { BUNDLED } from './scripts/bundled.js';
 
 if (!process.features.typescript) {
   throw new Error(
-    `the tests need the Node 24 of the clone, and this is Node ${process.versions.node}: run npm test, or npx vitest.`,
+    `the tests need the checkout's Node 24, but this is Node ${process.versions.node}; run npm test or npx vitest.`,
   );
 }
 
@@ -36,7 +36,7 @@ const NEEDS_ISOLATION = [
 
 const NOT_UNIT = ['**/*.cluster.test.ts', 'node_modules/**', 'dist/**'];
 const UNIT = {
-  // Some tests terminate threads of their own, which occasionally takes down a parent thread and the whole run.
+  // Some tests terminate their own threads, which occasionally takes down a parent thread and the whole run.
   pool: 'forks',
   setupFiles: ['scripts/unit-setup.js'],
   sequence: { groupOrder: 0 },
@@ -52,10 +52,10 @@ export default defineConfig({
   test: {
     disableConsoleIntercept: true,
     globalSetup: 'scripts/quick-starts.js',
-    // Child processes are counted too: they run the sources (started by a test) or the build (started by
-    // the start script), which is mapped back for the rooms that live in such processes alone; elsewhere the
-    // two mappings of one file would differ and count some branches twice. Threads, what SIGKILL ends,
-    // browsers, containers and other hosts are not seen: what runs there alone is left out.
+    // Child processes count too. They run either the sources or the build; the build is mapped back only for modules
+    // that run solely in such processes, because two mappings of one file would count some branches twice. Threads,
+    // killed processes, browsers, containers and remote hosts cannot be measured, so code that runs only there is
+    // excluded.
     coverage: {
       provider: 'v8',
       reportOnFailure: true,
@@ -68,7 +68,7 @@ export default defineConfig({
         '**/*.{test,case,bench}.{ts,tsx}',
         '**/*.{md,txt,d.ts}',
         '{src,dist/src}/harness/cluster/{hosts,docker/inside}/**',
-        'src/web/playground/**', // runs in a browser
+        'src/web/playground/**', // It runs in a browser.
         ...BUNDLED.map((file) => `dist/${file}.js`),
       ],
       excludeAfterRemap: true,
@@ -103,7 +103,7 @@ export default defineConfig({
           ],
           exclude: ['node_modules/**', 'dist/**', ...(takesAll ? [] : SLOW)],
           pool: 'forks',
-          sequence: { groupOrder: 1 }, // after the others, and few at a time: real processes keep real time
+          sequence: { groupOrder: 1 }, // Real processes depend on real time, so they run last and only a few at a time.
           maxWorkers: 2,
           testTimeout: 120_000,
           hookTimeout: 60_000,

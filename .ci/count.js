@@ -1,6 +1,5 @@
-// Counts the tests of vitest's JSON report, names those that failed, and fails when one was skipped that
-// should have run here: every skip must match a line of the second file, `<regular expression> # <reason>`.
-// The last line is for .ci/run: "tests PASSED FAILED".
+// Counts the tests in vitest's JSON report and lists the failures. It fails if a skipped test matches no line
+// (`<regular expression> # <reason>`) of the second file. .ci/run parses the last line, "tests PASSED FAILED".
 import { readFileSync } from 'node:fs';
 import { relative } from 'node:path';
 

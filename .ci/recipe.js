@@ -1,5 +1,5 @@
-// Runs the steps of GitHub's workflows in docs/ one by one, as GitHub would, in the project that lies here. A step for
-// failures runs too: it must not fail itself.
+// Runs the steps of the GitHub workflows in docs/ in the current directory. Steps that are meant for failures run too,
+// because they must not fail themselves.
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
@@ -16,7 +16,7 @@ function runSteps(file, job, more) {
 
 runSteps('github-actions.yml', 'fuzz', { RUNS: '2', GITHUB_STEP_SUMMARY: 'summary.md' });
 if (!readFileSync('summary.md', 'utf8').includes('valid'))
-  throw new Error('the summary says nothing');
+  throw new Error('the step summary has no verdict');
 
 for (const shard of [1, 2])
   runSteps('github-shards.yml', 'shard', { SEEDS: '1..4', SHARD: `${shard}/2` });

@@ -130,7 +130,7 @@ describe.each(nodes)('the launcher, run by %s', (_, node) => {
     expect(run('mendable').stderr).toBe('Error: port 7101 is taken.\n  Choose another.\n');
     expect(run('doen').stderr).toMatch(/Did you mean .* done\?/);
     expect(run('done', '--jsn').stderr).toContain('Did you mean --json?');
-    expect(run('fault').stderr).toContain('a fault in hermes');
+    expect(run('fault').stderr).toContain('a bug in hermes');
   });
 
   test('prints an error as one JSON document on stdout with --json', () => {

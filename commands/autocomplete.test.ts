@@ -6,16 +6,16 @@ import { writeCompletion } from '../src/cli/completion.ts';
 
 const cache = testFolder();
 
-test('bash completes commands, flags, and still the names of files', async () => {
+test('bash completes commands, flags and file names', async () => {
   vi.stubEnv('XDG_CACHE_HOME', cache);
-  vi.stubEnv('NODE_ENV', 'production'); // else oclif warns of its own plugin
+  vi.stubEnv('NODE_ENV', 'production'); // Otherwise oclif warns about its own plugin.
   const line = await writeCompletion(await sourceConfig(), 'bash');
   vi.unstubAllEnvs();
   const tab = (...words: string[]): string[] => {
     const typed = ['hermes', ...words].map((word) => `'${word}'`).join(' ');
     const script = `${line}; COMP_WORDS=(${typed}); COMP_CWORD=${words.length}; _hermes_autocomplete; echo "\${COMPREPLY[@]}"`;
     const found = execFileSync('bash', ['-c', script], { encoding: 'utf8' }).trim().split(' ');
-    return [...new Set(found)]; // bash shows each once
+    return [...new Set(found)]; // bash removes duplicates too.
   };
   expect(tab('ru')).toEqual(['runs']);
   expect(tab('cluster', 'par')).toEqual(['partition']);

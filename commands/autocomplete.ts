@@ -1,11 +1,10 @@
-/** `hermes autocomplete`: the Tab key knows commands and flags. */
 import { HermesCommand } from '../src/cli/hermes-command.ts';
 import { Args } from '../src/cli/oclif.ts';
 
 export default class AutocompleteCommand extends HermesCommand {
-  static override summary = 'let the shell complete commands and flags';
+  static override summary = 'set up shell completion';
   static override description =
-    "Writes what the Tab key completes into the user's cache folder, and prints the line that turns it on: it belongs into the start file of the shell. After an update of hermes call it once more.";
+    'Writes the completion scripts to your cache directory and prints the line to add to your shell startup file. Run it again after updating hermes.';
   static override examples = [
     '<%= config.bin %> autocomplete bash >> ~/.bashrc',
     '<%= config.bin %> autocomplete zsh >> ~/.zshrc',
@@ -14,7 +13,7 @@ export default class AutocompleteCommand extends HermesCommand {
     shell: Args.string({
       options: ['bash', 'zsh', 'powershell'],
       ignoreStdin: true,
-      description: 'for which shell; default: yours',
+      description: 'shell to set up (default: your current shell)',
     }),
   };
 
@@ -27,14 +26,14 @@ export default class AutocompleteCommand extends HermesCommand {
     const shell = SHELLS.find((each) => each === typed);
     if (shell === undefined)
       throw new UserError(
-        `there is no completion for ${typed}.`,
-        `There is for ${SHELLS.join(', ')}: hermes autocomplete bash`,
+        `completion is not available for ${typed}.`,
+        `Supported shells: ${SHELLS.join(', ')}. For example: hermes autocomplete bash`,
       );
     const line = await writeCompletion(this.config, shell);
     this.log(line);
     if (pasteable('hermes fuzz') !== 'hermes fuzz' && shell !== 'powershell')
       this.note(
-        'It completes the word hermes, which is no command of your shell yet. Below that line: hermes() { npx --no -- hermes "$@"; }',
+        'Completion works for the command hermes, which your shell does not have yet. Add this after that line: hermes() { npx --no -- hermes "$@"; }',
       );
     return { shell, line };
   }

@@ -30,7 +30,7 @@ export default class BenchCommand extends HermesCommand {
     const document = await benchSession(flags, {
       command: ['hermes bench', ...this.argv.map(shellWord)].join(' '),
       // A benchmark takes a long time, so progress is printed even with --json.
-      tell: (line) => (this.told === 'little' ? undefined : this.note(line)),
+      tell: (line) => (this.told === 'quiet' ? undefined : this.note(line)),
     });
     this.log(benchText(document));
     if (flags.page !== undefined) await writeWhole(flags.page, [benchPage(document)]);

@@ -1,10 +1,9 @@
-/** `hermes bugs`: the bugs that can be planted, and what each must cause. */
 import { HermesCommand } from '../src/cli/hermes-command.ts';
 
 export default class BugsCommand extends HermesCommand {
-  static override summary = 'the bugs that --bug can plant, and what each must cause';
+  static override summary = 'list the bugs that --bug can inject, and their symptoms';
   static override description =
-    'A planted bug switches one rule of a protocol off. The checkers must find every one of them.';
+    'Each injectable bug disables one rule of a protocol. The checkers must detect all of them.';
   static override examples = ['<%= config.bin %> bugs', '<%= config.bin %> bugs --json'];
 
   async run(): Promise<object> {

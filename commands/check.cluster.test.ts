@@ -1,4 +1,4 @@
-/** `hermes check` as a process: exit codes, and what goes to which stream. */
+/** Runs `hermes check` as a process to test its exit codes and output streams. */
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,13 +13,13 @@ const dir = testFolder();
 
 const check = (...args: string[]) => start(['check', ...args]).ended;
 
-test('0 for valid', async () => {
+test('exits with 0 for a valid history', async () => {
   const { code, stdout } = await check(VALID);
   expect(code).toBe(0);
   expect(stdout).toMatch(/^✔ valid/);
 });
 
-test('1 for invalid, with the document alone on stdout under --json', async () => {
+test('exits with 1 for an invalid history, and --json prints only the document', async () => {
   const { code, stdout } = await check(INVALID, '--json');
   expect(code).toBe(1);
   expect(JSON.parse(stdout)).toMatchObject({
@@ -29,21 +29,21 @@ test('1 for invalid, with the document alone on stdout under --json', async () =
   });
 });
 
-test('2 for unknown: an empty history is never valid', async () => {
+test('exits with 2 for an empty history', async () => {
   writeFileSync(join(dir, 'empty.jsonl'), '');
   const { code, stdout } = await check(join(dir, 'empty.jsonl'), '--json');
   expect(code).toBe(2);
   expect(JSON.parse(stdout)).toMatchObject({ valid: 'unknown', reason: 'nothing-to-check' });
 });
 
-test('254 for what can be mended, with one sentence and what to do', async () => {
+test('exits with 254 for a user error, and prints the cause and the fix', async () => {
   const { code, stdout, stderr } = await check('no-such-history');
   expect(code).toBe(254);
   expect(stdout).toBe('');
   expect(stderr).toMatch(/^Error: no history is called no-such-history.*\n {2}\S/);
 });
 
-test('the worst of several, a line each', async () => {
+test('prints a line for each history and exits with the worst verdict', async () => {
   const { code, stdout } = await check(VALID, INVALID, '--verdict-only');
   expect(code).toBe(1);
   expect(stdout.trimEnd().split('\n')).toEqual([
@@ -53,7 +53,7 @@ test('the worst of several, a line each', async () => {
 });
 
 test.skipIf(process.platform === 'win32')(
-  'the latest run in a loop whose lines stand on standard input',
+  "checks the latest run without consuming a shell loop's standard input",
   () => {
     const run = join(dir, 'store', 'register', '20260303T100000Z-1');
     mkdirSync(run, { recursive: true });

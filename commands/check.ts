@@ -1,4 +1,3 @@
-/** `hermes check HISTORY…`: judge saved histories. */
 import type { ColumnMap } from '../src/history/formats/fields.ts';
 import type { FileReport } from '../src/checkers/analyze/check-argument.ts';
 import { EXIT, endingOf, endingText } from '../src/cli/ending.ts';
@@ -7,9 +6,9 @@ import { Args, Flags } from '../src/cli/oclif.ts';
 
 export default class CheckCommand extends HermesCommand {
   static override aliases = ['analyze'];
-  static override summary = 'judge recorded histories';
+  static override summary = 'check recorded histories for anomalies';
   static override description =
-    "HISTORY is the folder of a run, a file in it, a history file (JSON lines, Jepsen's EDN, elle-cli's JSON, a log of Jepsen or Porcupine, a table, gzip of any), - for what is piped in, a seed, or nothing: the latest run. Ends with 0 when all are valid, 1 when one is invalid, 2 when one could not be judged. No code named by a history is loaded.";
+    "HISTORY is a run directory or a file in it, a seed, a history file, or - for standard input; the default is the latest run. Supported formats are JSON Lines, Jepsen's EDN, elle-cli's JSON, Jepsen and Porcupine logs, and CSV, optionally gzipped. Exits with 0 if all histories are valid, 1 if any is invalid, and 2 if any is unknown. A history never causes code to be loaded.";
   static override examples = [
     '<%= config.bin %> check histories/examples/valid.jsonl',
     '<%= config.bin %> check histories/examples/*.jsonl --verdict-only',
@@ -20,101 +19,109 @@ export default class CheckCommand extends HermesCommand {
     '<%= config.bin %> check txns.edn --model list-append --consistency-models snapshot-isolation',
   ];
   static override args = {
-    history: Args.string({ multiple: true, description: 'what to judge; default: the latest run' }),
+    history: Args.string({
+      multiple: true,
+      description: 'histories to check (default: the latest run)',
+    }),
   };
   static override flags = {
     model: Flags.string({
       description:
-        'register, cas-register, counter, append-list, multi-register, mutex, set, queue, unordered-queue, stack, append-kv, or a file: ./mine.ts; of transactions list-append, rw-register',
+        'register, cas-register, counter, append-list, multi-register, mutex, set, queue, unordered-queue, stack, append-kv, or a file such as ./mine.ts; for transactions, list-append or rw-register',
     }),
     checker: Flags.string({
       multiple: true,
       multipleNonGreedy: true,
       description:
-        'what to check: linearizable, elle (transactions), divergent, a property (set, set-full, counter, stats, …; docs/checkers.md lists them), or a file: ./mine.ts (default: what the history asks for, else what applies)',
+        'checker to run: linearizable, elle (transactions), divergent, a property (set, set-full, counter, stats, …; see docs/checkers.md), or a file such as ./mine.ts (default: those that the history names, or else those that apply)',
     }),
     algorithm: Flags.option({
       options: ['auto', 'zones', 'frontier', 'wgl', 'linear', 'competition'] as const,
       default: 'auto',
       description:
-        "how: per key the fastest that applies, only the linear ones, or only one of the searches; Knossos' linear stands for frontier, competition for auto",
+        "linearizability algorithm: auto picks the fastest for each key, zones uses only the linear-time ones, and frontier and wgl are searches; Knossos's linear means frontier, and competition means auto",
     })(),
     'consistency-models': Flags.string({
       multiple: true,
       multipleNonGreedy: true,
       description:
-        'transactions: which models the history must not refute, by the names that Elle uses (default: strict-serializable)',
+        "consistency models that transactions must satisfy, by Elle's names (default: strict-serializable)",
     }),
     'wfr-keys': Flags.boolean({
       description:
-        'rw-register: what a transaction wrote to a key comes right after what it read of it (versions of each key by itself; so do the next two)',
+        'rw-register: assume that, for each key, a transaction writes the version that directly follows the one it read',
     }),
     'sequential-keys': Flags.boolean({
-      description: 'transactions: each key by itself is sequential, process by process',
+      description: 'transactions: assume that each key is sequentially consistent',
     }),
     'linearizable-keys': Flags.boolean({
-      description: 'transactions: each key by itself is linearizable',
+      description: 'transactions: assume that each key is linearizable',
     }),
     'log-pattern': Flags.string({
       multiple: true,
       multipleNonGreedy: true,
-      description: "a regular expression that no line of the nodes' logs may match",
+      description: "report an anomaly if a line in a node's log matches this regular expression",
     }),
     init: Flags.string({
-      description: 'initial value of every key, or of some: \'{"x":1,"y":2}\' (default: absent)',
+      description:
+        'initial value of all keys, or of individual keys as in \'{"x":1,"y":2}\' (default: absent)',
     }),
     independent: Flags.option({
       options: ['auto', 'yes', 'no'] as const,
       description:
-        'are the values [key value], as jepsen.independent makes them (default: by their shape, in histories of other tools)',
+        'whether values are [key value] tuples, as in jepsen.independent (default: detected in histories from other tools)',
     })(),
     map: Flags.string({
       description:
-        'columns of a table (CSV): process=client,f=op,… by name or number (default: by its first row); operations that have other names: read=0,write=1',
+        'CSV columns by name or number, as in process=client,f=op (default: from the header row); also renames operations, as in read=0,write=1',
     }),
     'nil-read': Flags.option({
       options: ['any', 'unset'] as const,
       description:
-        'a read of nil says nothing, or that the value was absent (default: unset; any in those of Jepsen, and where no read has an answer)',
+        'whether a read of nil matches any value or means that the key was unset (default: unset, but any for Jepsen histories and where no read has a result)',
     })(),
     'failed-cas': Flags.option({
       options: ['ignore', 'observed'] as const,
       default: 'ignore',
-      description: 'a failed cas says nothing, or that the value was another one',
+      description: 'whether a failed cas is ignored or shows that the key held a different value',
     })(),
     'timed-out': Flags.option({
       options: ['failed', 'unknown'] as const,
       description:
-        'a failure that timed out did not happen, as recorded, or nobody knows (default: failed)',
+        'whether an operation that failed with a timeout did not happen or is indeterminate (default: failed)',
     })(),
     'time-limit': Flags.integer({
       min: 1,
-      description: 'seconds for each history (default: 60, and 1000 for each gigabyte)',
+      description: 'time limit per history, in seconds (default: 60, plus 1000 per gigabyte)',
     }),
     steps: Flags.integer({
       min: 1,
-      description: 'steps of a search per key (default: a million and 40 for each operation)',
+      description: 'maximum search steps per key (default: one million, plus 40 per operation)',
     }),
-    memory: Flags.string({ description: '512m, 8g (default: a quarter of the machine)' }),
+    memory: Flags.string({
+      description: "memory limit, such as 512m or 8g (default: a quarter of the machine's memory)",
+    }),
     workers: Flags.integer({
       min: 1,
       description:
-        'threads that judge several histories at a time, or keys of one where that pays (default: one for each core)',
+        'number of threads for checking histories or keys in parallel (default: one per core)',
     }),
     'verdict-only': Flags.boolean({
-      description: 'one line for each history; large ones without witness and planted violations',
+      description:
+        'print one line per history; for large histories, also skip the witness and the self-check',
     }),
-    page: Flags.boolean({
+    report: Flags.boolean({
+      aliases: ['page'],
       allowNo: true,
       default: true,
       description:
-        'write what is wrong with an invalid history beside it, as HTML (NAME.check.html); cycles of transactions as drawings too (NAME.cycles/)',
+        'for an invalid history, write an HTML report (NAME.check.html) and diagrams of transaction cycles (NAME.cycles/) beside it',
     }),
-    open: Flags.boolean({ description: 'show what is wrong in the browser, or else the run' }),
+    open: Flags.boolean({ description: 'open the report in a browser' }),
     verify: Flags.boolean({
-      description: 'let brute force confirm every key that is small enough',
+      description: 'confirm the result by brute force for every key that is small enough',
     }),
-    store: Flags.string({ default: 'histories', description: 'folder of the recorded runs' }),
+    store: Flags.string({ default: 'histories', description: 'directory of recorded runs' }),
   };
 
   async run(): Promise<object> {
@@ -136,7 +143,7 @@ export default class CheckCommand extends HermesCommand {
       store,
       map: await mapOf(flags.map),
       verdictOnly: flags['verdict-only'],
-      typed: this.typed(raw, ['page', 'open', 'store', 'verdict-only']),
+      typed: this.typed(raw, ['report', 'open', 'store', 'verdict-only']),
       request: {
         ...judged.request,
         verify,
@@ -156,9 +163,9 @@ export default class CheckCommand extends HermesCommand {
     const color = wantsColor(process.stdout, process.env);
     const wanted = args.history ?? [undefined];
     if (args.history === undefined && isFileWaiting())
-      this.note('standard input is not read: hermes check - judges it');
+      this.note('ignoring standard input; use hermes check - to check it');
     const reports = [];
-    const drawn = flags.page && !flags['verdict-only'];
+    const drawn = flags.report && !flags['verdict-only'];
     for await (const found of checkArguments(wanted, options)) {
       if (!isRead(found)) {
         reports.push(found);
@@ -171,9 +178,9 @@ export default class CheckCommand extends HermesCommand {
       reports.push(report);
       const line = verdictLine(checked.verdict);
       const named = wanted.length > 1 ? `${line}   ${shownPath(located.history)}` : line;
-      const brief = this.told === 'little' && checked.verdict.valid === true;
+      const brief = this.told === 'quiet' && checked.verdict.valid === true;
       this.log(
-        flags['verdict-only'] || brief ? named : reportText(report, color, this.told === 'much'),
+        flags['verdict-only'] || brief ? named : reportText(report, color, this.told === 'verbose'),
       );
       if (wanted.length > 1 && !flags['verdict-only'] && !brief) this.log('');
     }
@@ -187,20 +194,20 @@ export default class CheckCommand extends HermesCommand {
   }
 }
 
-/** Of what is valid, or was not drawn. */
+/** Returns the run's general report, for a history that has no anomaly report. */
 async function pageOf(argument: string | undefined, store: string): Promise<string> {
   const { pageFile } = await import('../src/report/html/read-report.ts');
   return pageFile(argument, store);
 }
 
-/** Tables are rare. */
+/** The CSV reader is loaded on demand, because few histories need it. */
 async function mapOf(text: string | undefined): Promise<ColumnMap | undefined> {
   if (text === undefined) return undefined;
   const { columnMap } = await import('../src/history/formats/fields.ts');
   return columnMap(text);
 }
 
-/** Most histories are valid, and load nothing of what draws. */
+/** The rendering code is loaded on demand, because most histories are valid. */
 async function withDrawings(found: FileReport): Promise<FileReport> {
   const drawing = await import('../src/report/draw-check.ts');
   return drawing.withDrawings(found);

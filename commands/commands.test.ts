@@ -1,4 +1,4 @@
-/** What holds for every command: examples that parse, and a reference page that is up to date. */
+/** Checks that every command's examples parse and that the command reference is up to date. */
 import { globSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { Parser, type Command } from '@oclif/core';
@@ -25,13 +25,13 @@ describe.each(loaded)('%s', (_, command) => {
     expect(examples.length).toBeGreaterThanOrEqual(2);
   });
 
-  test.each(examples)('its example parses: %s', async (line) => {
+  test.each(examples)('parses the example %s', async (line) => {
     await parseEach(line);
     expectQuoted(line);
   });
 });
 
-describe('lines that the root help and the words show', () => {
+describe('examples in the root help and the glossary', () => {
   const lines: string[] = [...START];
   lines.push(
     ...WORDS.flatMap(({ example }) => example.split('\n')).filter((line) =>
@@ -44,19 +44,19 @@ describe('lines that the root help and the words show', () => {
   });
 });
 
-test('no word is also a command: hermes help could show only one of them', () => {
+test('no glossary term has the name of a command, which would hide it in hermes help', () => {
   const spellings = WORDS.flatMap(({ word, also }) => [word, ...(also ?? [])]);
   expect(spellings.filter((s) => config.findCommand(s.replaceAll(' ', ':')) !== undefined)).toEqual(
     [],
   );
 });
 
-test('docs/commands.md is what the commands say (npm run docs writes it)', () => {
+test('docs/commands.md is up to date (npm run docs regenerates it)', () => {
   const page = readFileSync(new URL('../docs/commands.md', import.meta.url), 'utf8');
   expect(page).toBe(commandsPage(config));
 });
 
-test.each([40, 60, 80])('help breaks no word at %i columns', (columns) => {
+test.each([40, 60, 80])('help does not split words at %i columns', (columns) => {
   const known = new Set(commandsPage(config, 500).split(/\s+/));
   for (const line of fold(commandsPage(config, columns), columns).split('\n')) {
     const words = line.trim().split(/\s+/);
@@ -66,7 +66,7 @@ test.each([40, 60, 80])('help breaks no word at %i columns', (columns) => {
   }
 });
 
-/** The command lines of the examples, without their descriptions. */
+/** Returns the command lines of the examples, without their descriptions. */
 function examplesOf(command: Command.Class): string[] {
   const examples: readonly Command.Example[] = command.examples ?? [];
   return examples
@@ -77,7 +77,7 @@ function examplesOf(command: Command.Class): string[] {
     .map((line) => line.replaceAll('<%= command.id %>', (command.id ?? '').replaceAll(':', ' ')));
 }
 
-/** zsh refuses a line whose patterns match no file. */
+/** zsh rejects a command whose glob pattern matches no file. */
 function expectQuoted(line: string): void {
   const bare = line.replaceAll(/'[^']*'|"[^"]*"/g, '');
   const patterns = bare.split(' ').filter((word) => /[[\]*?{}()]/.test(word));
@@ -86,7 +86,7 @@ function expectQuoted(line: string): void {
   }
 }
 
-/** Parses every `hermes …` of a shell line with the flags and arguments of its command; throws if one is wrong. */
+/** Parses every `hermes …` call in a shell line, and throws if its flags or arguments are invalid. */
 async function parseEach(line: string): Promise<void> {
   const ours = line.split(/&&|\|\||;|\|/).map((part) => part.trim());
   const calls = ours.filter((part) => part.startsWith('hermes '));
@@ -121,7 +121,7 @@ async function parse(argv: readonly string[]): Promise<void> {
 
 const JSON_FLAG = { json: (await import('@oclif/core')).Flags.boolean() };
 
-/** A shell line as words: quotes group, redirections and what follows them are dropped. */
+/** Splits a shell line into words, honouring quotes and dropping redirections. */
 function words(line: string): string[] {
   const all = Array.from(
     line.matchAll(/'([^']*)'|"([^"]*)"|(\S+)/g),

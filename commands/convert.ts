@@ -1,29 +1,28 @@
-/** `hermes convert HISTORY OUT`: a history in the form of another tool. */
 import { HermesCommand } from '../src/cli/hermes-command.ts';
 import { Args, Flags } from '../src/cli/oclif.ts';
 
 export default class ConvertCommand extends HermesCommand {
-  static override summary = 'write a history in the form of another tool';
+  static override summary = "convert a history to another tool's format";
   static override description =
-    "HISTORY is whatever hermes check takes: JSON lines, Jepsen's EDN, elle-cli's JSON, a log, a table (CSV), gzip of any. Operations and faults are written; keys go into the values where the other tool has no field for them.";
+    'HISTORY is anything that hermes check accepts. The output contains the operations and the faults. If the format has no field for keys, they become part of the values.';
   static override examples = [
     '<%= config.bin %> convert histories/examples/valid.jsonl /tmp/valid.edn',
     '<%= config.bin %> convert jepsen/history.edn.gz history.json --to elle',
   ];
   static override args = {
-    history: Args.string({ required: true, description: 'what to convert' }),
-    out: Args.string({ required: true, description: 'the file to write' }),
+    history: Args.string({ required: true, description: 'history to convert' }),
+    out: Args.string({ required: true, description: 'output file' }),
   };
   static override flags = {
     to: Flags.option({
       options: ['jsonl', 'edn', 'elle'] as const,
       description:
-        'the form (default: by the ending of OUT: .jsonl, .edn, .json; .gz behind it packs)',
+        'output format (default: from the extension of OUT: .jsonl, .edn or .json; add .gz to compress)',
     })(),
     map: Flags.string({
-      description: 'columns of a table (CSV): process=client,f=op,… (default: by its first row)',
+      description: 'CSV columns, as in process=client,f=op (default: from the header row)',
     }),
-    store: Flags.string({ default: 'histories', description: 'folder of the recorded runs' }),
+    store: Flags.string({ default: 'histories', description: 'directory of recorded runs' }),
   };
 
   async run(): Promise<object> {

@@ -1,31 +1,32 @@
-/** `hermes diagram RUN`: the messages of a traced run, as people draw them on paper. */
 import { HermesCommand } from '../src/cli/hermes-command.ts';
 import { Args, Flags } from '../src/cli/oclif.ts';
 
 export default class DiagramCommand extends HermesCommand {
-  static override summary = 'draw the messages of a traced run, with the state of each replica';
+  static override summary = 'draw a sequence diagram of a traced run';
   static override description =
-    'RUN is the folder of a run that was traced (hermes fuzz --trace), a file in it, a seed, or nothing: the latest run. Without --key, --from and --to it shows the key that is wrong in an invalid run, and one update of a valid one.';
+    'RUN is the directory of a traced run (hermes fuzz --trace), a file in it, or a seed; the default is the latest run. Without --key, --from and --to, the diagram shows the offending key of an invalid run, or one update of a valid run.';
   static override examples = [
     '<%= config.bin %> diagram',
     '<%= config.bin %> diagram --key k3 --from 812 --to 850 --svg k3.svg',
     '<%= config.bin %> diagram --cluster default --key greeting',
   ];
   static override args = {
-    run: Args.string({ description: 'which run; default: the latest' }),
+    run: Args.string({ description: 'run to draw (default: the latest)' }),
   };
   static override flags = {
-    key: Flags.string({ description: 'messages about this key alone: k3' }),
-    from: Flags.integer({ description: 'milliseconds since the run began' }),
-    to: Flags.integer({ description: 'milliseconds since the run began' }),
-    all: Flags.boolean({ description: 'messages about no key too: heartbeats, votes on views' }),
+    key: Flags.string({ description: 'show only messages about this key, for example k3' }),
+    from: Flags.integer({ description: 'start time, in milliseconds since the start of the run' }),
+    to: Flags.integer({ description: 'end time, in milliseconds since the start of the run' }),
+    all: Flags.boolean({
+      description: 'include messages that concern no key, such as heartbeats and membership votes',
+    }),
     rows: Flags.integer({
       min: 10,
-      description: 'rows beyond which the middle is left out (default 120)',
+      description: 'omit the middle of a diagram that has more rows than this (default: 120)',
     }),
-    svg: Flags.string({ description: 'draw it into this file as well' }),
-    cluster: Flags.string({ description: 'what a running cluster has traced so far' }),
-    store: Flags.string({ default: 'histories', description: 'folder of the recorded runs' }),
+    svg: Flags.string({ description: 'also write the diagram to this SVG file' }),
+    cluster: Flags.string({ description: 'draw the current trace of this running cluster' }),
+    store: Flags.string({ default: 'histories', description: 'directory of recorded runs' }),
   };
 
   async run(): Promise<object> {

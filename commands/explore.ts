@@ -1,12 +1,11 @@
-/** `hermes explore`: every state that the replicas can reach, in a small configuration. */
 import { shellWord } from '../src/base/shell-word.ts';
 import { EXPLORE_FLAGS } from '../src/cli/explore/flags.ts';
 import { HermesCommand } from '../src/cli/hermes-command.ts';
 
 export default class ExploreCommand extends HermesCommand {
-  static override summary = 'look at every state that replicas can reach in a small configuration';
+  static override summary = 'model-check a protocol in a small configuration';
   static override description =
-    'An explicit-state model checker over the real machines. All invariants are checked in every state, and what clients see is judged for linearizability on every path. Ends with 0 when all states were seen and are right, 1 with a shortest path to one that is wrong, 2 when a limit was hit.';
+    'Runs an explicit-state model checker on the real state machines. It checks all invariants in every state, and linearizability on every path. Exits with 0 if every state is correct, 1 with a shortest counterexample, and 2 if a limit was reached.';
   static override examples = [
     '<%= config.bin %> explore --nodes 3 --writes 1,1,0',
     '<%= config.bin %> explore --config 3-w110-r001',

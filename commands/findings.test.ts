@@ -1,4 +1,4 @@
-/** Mistakes of protocols show on the machines of this program, and not with the mended rule: 0 says both. */
+/** Exit code 0 means both that the protocol's flaw was reproduced and that the corrected rule prevents it. */
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';

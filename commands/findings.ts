@@ -1,4 +1,3 @@
-/** `hermes findings`: published anomalies of systems and protocols, and the runs that show them. */
 import { Args, Flags } from '../src/cli/oclif.ts';
 import { HermesCommand } from '../src/cli/hermes-command.ts';
 import { shellWord } from '../src/base/shell-word.ts';
@@ -10,23 +9,25 @@ import FuzzCommand from './fuzz.ts';
 import ReplayCommand from './replay.ts';
 
 export default class FindingsCommand extends HermesCommand {
-  static override summary =
-    'published anomalies of systems and protocols, each shown by one command';
+  static override summary = 'list and reproduce published anomalies of systems and protocols';
   static override description =
-    'With a name: reproduces the anomaly on the installed system, or step by step on the state machines of a protocol, then makes a control run with a mode or setting that prevents it. Exits with 0 if the anomaly was seen and the control run is valid.';
+    "With a name, reproduces the anomaly on the installed system or on a protocol's state machines, then performs a control run with a mode or setting that prevents it. Exits with 0 if the anomaly occurred and the control run is valid.";
   static override examples = [
     '<%= config.bin %> findings',
     '<%= config.bin %> findings postgres-write-skew',
     '<%= config.bin %> findings redis-lost-writes --seed 7 --json',
     '<%= config.bin %> findings raft-members',
   ];
-  static override args = { name: Args.string({ description: 'one of those that the list has' }) };
+  static override args = { name: Args.string({ description: 'finding to reproduce' }) };
   static override flags = {
-    seed: Flags.integer({ default: 1, description: 'everything random comes from it' }),
+    seed: Flags.integer({
+      default: 1,
+      description: 'seed for the workload and the fault schedule',
+    }),
     control: Flags.boolean({
       allowNo: true,
       default: true,
-      description: 'also make the control run',
+      description: 'also perform the control run',
     }),
     store: Flags.string({ default: 'histories', description: 'directory for the recorded runs' }),
   };
@@ -53,13 +54,13 @@ export default class FindingsCommand extends HermesCommand {
     const seen = await show(run, ['--stop-on-violation']);
     const held = flags.control ? await show(holds, []) : null;
     const shown = isShown(finding, seen);
-    const sentence = `${shown ? `Seen: ${finding.seen}.` : 'Not seen this time: another --seed may show it.'}${held === null ? '' : `\nControl run: ${WORDS[String(held.valid)]}.`}`;
+    const sentence = `${shown ? `Reproduced: ${finding.seen}.` : 'Not reproduced this time; try another --seed.'}${held === null ? '' : `\nControl run: ${WORDS[String(held.valid)]}.`}`;
     this.log(`\n${sentence}`);
     this.exitWith(!shown ? 'unknown' : held === null || held.valid);
     return { finding, seen, held };
   }
 
-  /** A scene, or steps that are written down: there, wrong is what breaks an invariant. */
+  /** Replays a scene or a script. It counts as invalid if it violates an invariant. */
   async #replay(argv: readonly string[]): Promise<Judged> {
     const shown = await this.#show<NamedTrace | ReplayedScene>(ReplayCommand, 'replay', argv);
     return { ...shown, valid: 'valid' in shown ? shown.valid : shown.broken.length === 0 };
@@ -78,6 +79,6 @@ export default class FindingsCommand extends HermesCommand {
 
 const WORDS: Readonly<Record<string, string>> = {
   true: 'valid',
-  false: 'invalid, and it should not be',
+  false: 'invalid, which is unexpected',
   unknown: 'unknown',
 };

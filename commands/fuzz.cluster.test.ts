@@ -1,4 +1,4 @@
-/** `hermes fuzz` as a process, on real replicas: verdicts, exit codes, signals, what is left behind. */
+/** Runs `hermes fuzz` as a process on real replicas, to test verdicts, exit codes, signals and cleanup. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,7 +22,7 @@ async function results(...flags: string[]): Promise<Results & { code: number | n
   return { ...(JSON.parse(stdout) as Results), code };
 }
 
-/** Processes of clusters in our own state folder. */
+/** Lists the processes of the clusters in this test's state directory. */
 function replicas(): string[] {
   const all = execFileSync('ps', ['-eo', 'pid=,args=', '-ww'], { encoding: 'utf8' }).split('\n');
   return all.filter((line) => line.includes(env.HERMES_STATE));
@@ -46,7 +46,7 @@ async function untilRunning(): Promise<void> {
 const SMALL = ['--nodes', '3', '--nemesis', 'none', '--ops', '500'];
 
 describe('a run', () => {
-  test('is judged by its nodes’ logs as well, where patterns are given', async () => {
+  test('checks node logs against --log-pattern', async () => {
     const logged = await results(...SMALL, '--seed', '12', '--log-pattern', 'has a lease');
     expect(logged).toMatchObject({
       code: 1,
@@ -61,7 +61,7 @@ describe('a run', () => {
     expect(stderr).toContain('--log-pattern ( is no regular expression');
   });
 
-  test('without faults is valid, and its document says what was done', async () => {
+  test('is valid without faults, and its JSON describes the run', async () => {
     const run = await results(...SMALL, '--seed', '11');
     expect(run).toMatchObject({
       code: 0,
@@ -79,7 +79,7 @@ describe('a run', () => {
     expect(JSON.parse(again.stdout)).toMatchObject({ valid: true });
   });
 
-  test('with faults: each is recorded before it is applied, bites, and is undone', async () => {
+  test('records each fault before injecting it; each takes effect and is healed', async () => {
     const run = await results('--nodes', '3', '--ops', '400', '--time-limit', '5', '--seed', '3');
     expect(run).toMatchObject({ code: 0, valid: true });
     expect(run.faults.length).toBeGreaterThan(1);
@@ -98,7 +98,7 @@ describe('a run', () => {
     expect(samples.filter((line) => line.includes('"type":"status"')).length).toBeGreaterThan(30);
   });
 
-  test('a replica that is killed comes back, and nothing that was acknowledged is missing', async () => {
+  test('loses no acknowledged write when a replica is killed and restarted', async () => {
     const run = await results(
       ...['--nodes', '3', '--nemesis', 'kill:one', '--ops', '1500', '--time-limit', '9'],
       ...['--seed', '5'],
@@ -107,14 +107,14 @@ describe('a run', () => {
     const [kills] = run.faultKinds;
     expect(kills).toMatchObject({ kind: 'kill', unrecovered: 0 });
     expect(kills?.bitten).toBe(kills?.begun);
-    // Out of the view and back into it, each time.
+    // Each kill removes the node from the view, and each restart adds it again.
     expect(run.epochs?.last).toBeGreaterThan(run.epochs?.first ?? Infinity);
     for (const { kind, counters, recoveryMs } of run.faults) {
       expect([kind, counters]).toEqual(['kill', { killed: 1, restarted: 1 }]);
       expect(recoveryMs).toBeGreaterThan(0);
     }
     const history = readFileSync(run.files['history'] as string, 'utf8');
-    // Every key was looked at on every node at the end.
+    // The final reads cover every key on every node.
     const looks = history.split('\n').filter((line) => line.includes('"process":"final"'));
     for (const node of run.nodes)
       expect(
@@ -129,7 +129,7 @@ describe('a run', () => {
     expect(page).toContain('class="lease"');
   });
 
-  test('stops at the first violation if it is asked to', async () => {
+  test('stops at the first violation with --stop-on-violation', async () => {
     const run = await results(
       ...['--nodes', '3', '--nemesis', 'none', '--bug', 'read-while-invalid'],
       ...['--ops', '40000', '--seed', '4', '--stop-on-violation'],
@@ -141,7 +141,7 @@ describe('a run', () => {
     expect(run.again).toContain(' --stop-on-violation ');
   });
 
-  test('when all replicas lose their memory they say so, and never answer from nothing', async () => {
+  test('never serves empty data after all replicas have lost their memory', async () => {
     const run = await results(
       ...['--nodes', '3', '--nemesis', 'kill:all', '--ops', '400', '--time-limit', '4'],
       ...['--seed', '6', '--no-figure', '--no-report'],
@@ -164,7 +164,7 @@ describe('a run', () => {
     expect(run.outcomes.ok).toBeGreaterThan(0);
   });
 
-  test('lists are judged too', async () => {
+  test('checks the append workload', async () => {
     expect(await results(...SMALL, '--workload', 'append')).toMatchObject({
       code: 0,
       valid: true,
@@ -172,7 +172,7 @@ describe('a run', () => {
     });
   });
 
-  test("a user's workload, from TypeScript as it stands; JUnit beside it", async () => {
+  test("runs a user's TypeScript workload and writes JUnit XML", async () => {
     const path = join(dir, 'mine.ts');
     writeFileSync(
       path,
@@ -190,7 +190,7 @@ describe('a run', () => {
     expect(readFileSync(junit, 'utf8')).toMatch(/tests="1" failures="0" errors="0"/);
   });
 
-  test('a plan alone starts nothing', async () => {
+  test('starts nothing with --print-plan', async () => {
     const { code, stdout } = await fuzz('--print-plan', '--seed', '4').ended;
     expect(code).toBe(0);
     expect(stdout).toMatch(/^hermes fuzz · seed 4 · [\s\S]*s to[\s\S]* s {2}\w+/);
@@ -199,7 +199,7 @@ describe('a run', () => {
   });
 });
 
-describe('planted bugs are found on real processes', () => {
+describe('injected bugs are detected on real processes', () => {
   test.each(['commit-before-all-acks', 'M2', 'rmw-from-invalid'])(
     '%s',
     async (bug) => {
@@ -218,14 +218,14 @@ test.each([
   [['--bug', 'M99'], /no bug "M99"/],
   [['--cluster', 'nobody'], /--runtime=process cannot .* --cluster/],
   [['--system', './no-such-target.ts'], /no-such-target.ts cannot be read/],
-])('%j ends with 254, one sentence and what to do', async (flags, message) => {
+])('%j exits with 254 and prints the cause and the fix', async (flags, message) => {
   const { code, stderr, stdout } = await fuzz(...flags).ended;
   expect(code).toBe(254);
   expect(stdout).toBe('');
   expect(stderr).toMatch(message);
 });
 
-test('on a running cluster, which goes on running; keys of two runs do not meet', async () => {
+test('leaves an existing cluster running, and separates the keys of two runs', async () => {
   const name = ['--name', 'mine'];
   expect(
     (await hermes('cluster', 'up', '--nodes', '3', '--runtime', 'process', ...name).ended).code,
@@ -247,7 +247,7 @@ test('on a running cluster, which goes on running; keys of two runs do not meet'
 });
 
 describe('signals', () => {
-  test('Ctrl-C once: what was recorded is judged, and nothing is left', async () => {
+  test('checks the partial history and cleans up after one Ctrl-C', async () => {
     const { child, ended } = fuzz('--nodes', '3', '--seed', '21', '--json');
     await untilRunning();
     child.kill('SIGINT');
@@ -257,7 +257,7 @@ describe('signals', () => {
     expect(replicas()).toEqual([]);
   });
 
-  test('Ctrl-C twice: 130, and nothing is left', async () => {
+  test('cleans up and exits with 130 after a second Ctrl-C', async () => {
     const { child, ended } = fuzz('--nodes', '3', '--seed', '22');
     await untilRunning();
     child.kill('SIGINT');
@@ -269,7 +269,7 @@ describe('signals', () => {
     expect(replicas()).toEqual([]);
   });
 
-  test('SIGKILL: the replicas are gone soon, and the history up to then can be checked', async () => {
+  test('stops the replicas after SIGKILL, and leaves a history that can be checked', async () => {
     const { child, ended } = fuzz('--nodes', '3', '--seed', '23');
     await untilRunning();
     child.kill('SIGKILL');

@@ -1,4 +1,3 @@
-/** `hermes fuzz`: run a workload while things break, record what clients saw, judge it. */
 import type { Batch } from '../src/cli/fuzz/fuzz-session.ts';
 import type { Results } from '../src/harness/runner/results.ts';
 import { FUZZ_FLAGS } from '../src/cli/fuzz/flags.ts';
@@ -6,9 +5,9 @@ import { HermesCommand } from '../src/cli/hermes-command.ts';
 
 export default class FuzzCommand extends HermesCommand {
   static override aliases = ['test'];
-  static override summary = 'run clients while things break, record what they saw, judge it';
+  static override summary = 'run a workload while injecting faults, then check the history';
   static override description =
-    'Starts a cluster of its own and removes it again, unless --cluster names a running one. The default faults are partitions, pauses, kills, lost connections and faults of single messages.';
+    'Starts a cluster and removes it afterwards, unless --cluster or --address names a running one. The default faults are partitions, pauses, kills, dropped connections, and faults that affect individual messages.';
   static override examples = [
     '<%= config.bin %> fuzz',
     '<%= config.bin %> fuzz --bug read-while-invalid',
@@ -20,7 +19,7 @@ export default class FuzzCommand extends HermesCommand {
   ];
   static override flags = FUZZ_FLAGS;
 
-  /** The other build, with the same seed and so the same plan. */
+  /** Runs the second build with the same seed, and therefore the same plan. */
   async #against(first: Results, run: () => Promise<Batch>): Promise<object> {
     const { sideBySide } = await import('../src/report/side-by-side.ts');
     const second = (await run()).runs.at(-1)?.results ?? first;
@@ -50,7 +49,7 @@ export default class FuzzCommand extends HermesCommand {
     };
     if (flags.against !== undefined) {
       const { prepareTest } = await import('../src/harness/plan/test-setup.ts');
-      await prepareTest(other); // that it is missing is told before the first run
+      await prepareTest(other); // This reports a missing second build before the first run starts.
     }
     const { valid, toothless, runs, simulated, shard } = await fuzzSession(options);
     const first = runs.at(-1)?.results;

@@ -1,12 +1,11 @@
-/** `hermes help WORD`: a word of the field, or the help of a command. */
 import { HermesCommand } from '../src/cli/hermes-command.ts';
 import { Args, Flags } from '../src/cli/oclif.ts';
 
 export default class HelpCommand extends HermesCommand {
-  static override summary = 'explain a word in three sentences, or a command';
+  static override summary = 'explain a term or a command';
   static override strict = false;
   static override args = {
-    word: Args.string({ description: 'a word such as lease, or a command such as cluster up' }),
+    word: Args.string({ description: 'a term such as lease, or a command such as cluster up' }),
   };
   static override flags = {
     markdown: Flags.boolean({ description: 'print the reference of all commands as Markdown' }),
@@ -21,7 +20,7 @@ export default class HelpCommand extends HermesCommand {
     if (flags.markdown) {
       const { commandsPage } = await import('../src/cli/commands-page.ts');
       const markdown = commandsPage(this.config);
-      // A document, for no terminal: as it stands.
+      // The document must not be wrapped to the terminal's width.
       if (!this.jsonEnabled()) process.stdout.write(markdown);
       return { markdown };
     }

@@ -1,4 +1,4 @@
-/** `fuzz --shard` and `merge` as processes: the words and the exit code of one process. */
+/** Checks that `fuzz --shard` followed by `merge` gives the same output and exit code as a single process. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -10,7 +10,7 @@ const dir = testFolder();
 const hermes = (...argv: string[]): Promise<Ended> =>
   start(argv, { CI: '1', HERMES_STATE: join(dir, 'state') }).ended;
 
-/** The shards of a batch, as files. */
+/** Runs the shards of a batch and returns their result files. */
 async function shards(of: number, flags: readonly string[]): Promise<string[]> {
   const files = Array.from({ length: of }, (_, i) => join(dir, `shard-${i + 1}.json`));
   for (const [i, file] of files.entries()) {
@@ -20,7 +20,7 @@ async function shards(of: number, flags: readonly string[]): Promise<string[]> {
   return files;
 }
 
-/** Without what another run measures anew: times, rates, the name of a folder. */
+/** Removes what varies between runs: times, rates and directory names. */
 function timeless(text: string): string {
   return text
     .replaceAll(/ in [\d.]+ (?:m?s|min.*?s) on \d+ cores?/g, '')
@@ -34,7 +34,7 @@ const simulated = [...fuzz, ...'--runtime sim --nodes 3 --ops 100 --time-limit 3
 test.each([
   ['valid', ['--seeds', '1..6'], 0],
   ['invalid', ['--seeds', '1..6', '--bug', 'commit-before-all-acks'], 1],
-])('simulated seeds that are %s', async (_, flags, code) => {
+])('merges simulated seeds that are %s', async (_, flags, code) => {
   const one = await hermes(...simulated, ...flags);
   const merged = await hermes('merge', ...(await shards(3, [...simulated, ...flags])));
   const known = timeless(merged.stdout).replace(/^ {2}also invalid .*\n/gm, '');
@@ -42,7 +42,7 @@ test.each([
   expect(one.code).toBe(code);
 });
 
-test('real runs: a line each, and the last one in full', async () => {
+test('prints a line for each real run, and the last run in full', async () => {
   const flags = '--runtime process --nodes 3 --ops 200 --nemesis none --seeds 1..3'.split(' ');
   const [first = '', second = ''] = await shards(2, [...fuzz, ...flags]);
   const whole = await hermes('merge', second, first);

@@ -1,21 +1,20 @@
-/** `hermes merge FILE…`: one verdict on all shards of a batch. */
 import { HermesCommand } from '../src/cli/hermes-command.ts';
 import { Args, Flags } from '../src/cli/oclif.ts';
 
 export default class MergeCommand extends HermesCommand {
-  static override summary = 'join the shards of a batch: one verdict on all of its seeds';
+  static override summary = 'combine the shards of a batch into one verdict';
   static override description =
-    'FILE is what a shard printed: hermes fuzz --seeds 1..600 --shard 2/6 --json. Says what one process would have said of all seeds, and ends with its exit code. A shard that is missing makes the verdict unknown, unless another one is invalid.';
+    'FILE is the output of a shard, such as hermes fuzz --seeds 1..600 --shard 2/6 --json. The output and exit code are those of a single process that ran all seeds. A missing shard makes the verdict unknown, unless another shard is invalid.';
   static override examples = [
     '<%= config.bin %> fuzz --runtime sim --seeds 1..600 --shard 1/6 --json > shard-1.json',
     '<%= config.bin %> merge shard-1.json shard-2.json shard-3.json',
     '<%= config.bin %> merge shard-1.json shard-2.json --junit hermes.xml',
   ];
   static override args = {
-    file: Args.string({ multiple: true, required: true, description: 'what the shards printed' }),
+    file: Args.string({ multiple: true, required: true, description: 'JSON output of each shard' }),
   };
   static override flags = {
-    'unknown-ok': Flags.boolean({ description: 'end with 0 where the verdict is unknown' }),
+    'unknown-ok': Flags.boolean({ description: 'exit with 0 if the verdict is unknown' }),
     junit: Flags.string({ description: 'write the results as JUnit XML to this file' }),
   };
 

@@ -1,11 +1,10 @@
-/** `hermes new workload`, `hermes new target`: files to begin with. */
 import { HermesCommand } from '../src/cli/hermes-command.ts';
 import { Args } from '../src/cli/oclif.ts';
 
 export default class NewCommand extends HermesCommand {
-  static override summary = 'write a file to begin with: a workload, or a system of your own';
+  static override summary = 'create a workload or a target from a template';
   static override description =
-    'The file works as it stands, says in its comments what each part is for, and is yours to change. No file is written over.';
+    'The generated file runs without changes, and its comments explain each part. An existing file is never overwritten.';
   static override examples = [
     '<%= config.bin %> new workload',
     '<%= config.bin %> new target mystore && <%= config.bin %> fuzz --target ./mystore.ts --workload register',
@@ -13,7 +12,10 @@ export default class NewCommand extends HermesCommand {
   ];
   static override args = {
     kind: Args.string({ required: true, ignoreStdin: true, description: 'workload or target' }),
-    name: Args.string({ ignoreStdin: true, description: 'path of the file; default: the kind' }),
+    name: Args.string({
+      ignoreStdin: true,
+      description: 'path of the new file (default: the value of KIND)',
+    }),
   };
 
   async run(): Promise<object> {

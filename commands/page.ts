@@ -1,20 +1,19 @@
-/** `hermes page FILE`: hermes in a browser, as one file. */
 import { HermesCommand } from '../src/cli/hermes-command.ts';
 import { Args, Flags } from '../src/cli/oclif.ts';
 
 export default class PageCommand extends HermesCommand {
-  static override summary = 'write hermes as a page for a browser, in one file';
+  static override summary = 'write the browser playground as one HTML file';
   static override description =
-    'The page plays small clusters that somebody may disturb, and judges histories as hermes check does. It opens from disk or from any web server, installs nothing and sends nothing anywhere.';
+    'The playground simulates small clusters, lets you inject faults, and checks histories as hermes check does. It works from disk or from any web server, and sends no data anywhere.';
   static override examples = [
     '<%= config.bin %> page hermes.html',
     '<%= config.bin %> page --open',
   ];
   static override args = {
-    file: Args.string({ default: 'hermes.html', description: 'where to write it' }),
+    file: Args.string({ default: 'hermes.html', description: 'output file' }),
   };
   static override flags = {
-    open: Flags.boolean({ description: 'show it in the browser' }),
+    open: Flags.boolean({ description: 'open the file in a browser' }),
   };
 
   async run(): Promise<object> {

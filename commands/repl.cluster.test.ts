@@ -16,7 +16,7 @@ function hermes(args: readonly string[], lines: readonly string[] = []): Promise
   return ended;
 }
 
-/** What a terminal shows when each line is typed at a prompt. */
+/** Types the lines at a prompt and returns the terminal's output. */
 function typed(command: string, lines: readonly string[]): Promise<string> {
   const all = { ...process.env, ...env };
   const child = spawn('script', ['-qec', command, '/dev/null'], { env: all });
@@ -24,7 +24,7 @@ function typed(command: string, lines: readonly string[]): Promise<string> {
   let stdout = '';
   child.stdout.on('data', (chunk: Buffer) => {
     stdout += chunk.toString();
-    // The prompt, and the move of the cursor behind it.
+    // Waits for the prompt and the cursor movement that follows it.
     // eslint-disable-next-line no-control-regex
     if (left.length > 0 && /> \x1b\[\d+G$/.test(stdout)) child.stdin.write(`${left.shift()}\r`);
   });
@@ -39,7 +39,7 @@ beforeAll(async () => {
 });
 afterAll(() => hermes(['cluster', 'down']));
 
-test('lines from a pipe reach the nodes, whichever is connected', async () => {
+test('sends piped lines to the connected node', async () => {
   const lines = [
     'w greeting hello',
     'connect n3',
@@ -54,7 +54,7 @@ test('lines from a pipe reach the nodes, whichever is connected', async () => {
   expect(code).toBe(0);
 });
 
-test('words of the cluster cut it and heal it', async () => {
+test('partitions and heals the cluster with cluster commands', async () => {
   const lines = [
     'w cut 1',
     'partition n1 / n2 n3',
@@ -67,13 +67,13 @@ test('words of the cluster cut it and heal it', async () => {
   const { code, stdout, stderr } = await hermes(['repl', 'n1'], lines);
   expect(stderr).toBe('');
   expect(stdout).toMatch(
-    // Who is in the view by then is a matter of time; that the cut ends is told by the words.
+    // The view at this point depends on timing, so only the messages about the partition are checked.
     /^OK\n.*\{n1 \| n2 n3\}[\s\S]*\(error\) (UNKNOWN|NOTSERVING|EXPIRED) [\s\S]*is over[\s\S]*\nPONG\n[\s\S]*view \d+ \{[\s\S]*n3 +\w/,
   );
   expect(code).toBe(0);
 });
 
-test('--json is one document with every line and reply', async () => {
+test('--json prints one document with every line and reply', async () => {
   const { stdout, code } = await hermes(
     ['repl', 'n2', '--json'],
     ['w j 1', 'r j', 'hermes view', 'heal', 'quit', 'r j'],
@@ -94,8 +94,8 @@ test('--json is one document with every line and reply', async () => {
   expect(JSON.parse(lines[2]?.reply as string)).toMatchObject({ epoch: expect.any(Number) });
 });
 
-test('what is mistyped ends it with 254, after the other lines were done', async () => {
-  // On n2: n1 was cut off above, and may have been left out of the view, until it has joined again.
+test('exits with 254 after a mistyped command, but runs the remaining lines', async () => {
+  // This uses n2, because n1 was partitioned above and may not have rejoined the view yet.
   const { stdout, code } = await hermes(['repl', 'n2'], ['wirte k 1', 'r nothing']);
   expect(stdout).toMatch(/did you mean write\?.*\n\(nil\)\n$/);
   expect(code).toBe(254);
@@ -104,14 +104,14 @@ test('what is mistyped ends it with 254, after the other lines were done', async
 test.each([
   [['repl', 'n7'], /has no node n7[\s\S]*n1, n2, n3/],
   [['repl', '--name', 'other'], /there is no cluster "other"[\s\S]*default/],
-])('%j says who could be talked to', async (args, said) => {
+])('%j lists the available nodes', async (args, said) => {
   const { code, stderr } = await hermes(args);
   expect(code).toBe(254);
   expect(stderr).toMatch(said);
 });
 
 test.skipIf(findTool('script') === undefined)(
-  'a terminal gets a prompt with node and view, and its lines are kept',
+  'shows the node and view in the prompt, and saves the line history',
   async () => {
     const stdout = await typed(`${process.execPath} ${dev} repl n3`, ['w t 1', 'r t', 'q']);
     expect(stdout).toMatch(/n3 view \d+> /);
@@ -120,7 +120,7 @@ test.skipIf(findTool('script') === undefined)(
   },
 );
 
-test('a node that joins at the prompt can be talked to', async () => {
+test('connects to a node that was added from the prompt', async () => {
   const lines = ['w k v', 'join', 'connect n4', 'r k', 'leave n4', 'connect n1', 'r k'];
   const { code, stdout } = await hermes(['repl'], lines);
   expect(stdout).toMatch(/^OK\n✔ n4 has joined: [^]*\n"v"\n✔ n4 has left: [^]*\n"v"\n$/);

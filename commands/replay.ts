@@ -1,11 +1,10 @@
-/** `hermes replay RUN`: a recorded run, or a named trace of the protocol, once more. */
 import { HermesCommand } from '../src/cli/hermes-command.ts';
 import { Args, Flags } from '../src/cli/oclif.ts';
 
 export default class ReplayCommand extends HermesCommand {
-  static override summary = 'run a recorded run again, or step through a named trace';
+  static override summary = 'repeat a recorded run, or step through a named trace';
   static override description =
-    'RUN is the folder of a run, a file in it, a seed, or nothing: the latest run. A simulated run is repeated to the last byte, a real one as plan and seed. With --trace nothing is started: the steps that its replicas recorded (hermes fuzz --trace) are given to fresh machines, which must do the same; if they differ and the run was recorded under another revision of the protocol, the exit code is 2. A name as G3 or F1 shows that trace of the protocol step by step; so does a link to the page for browsers (hermes page). A scenario of nwtnni/paxos (a JSON file with steps as Start, Put, Get, Crash) is carried out as it stands, by simulated replicas unless --runtime says otherwise.';
+    'RUN is a run directory, a file in it, or a seed; the default is the latest run. A simulated run is repeated exactly, and a real run with the same plan and seed. With --trace no cluster is started: the steps recorded by hermes fuzz --trace are fed to fresh state machines, which must produce the same effects. If they differ and the run was recorded under another protocol revision, the exit code is 2. RUN may also be the name of a protocol trace, such as G3 or F1, or a playground link (hermes page); both are shown step by step. A scenario file from nwtnni/paxos (JSON with steps such as Start, Put, Get and Crash) runs on simulated replicas unless --runtime says otherwise.';
   static override examples = [
     '<%= config.bin %> replay',
     '<%= config.bin %> replay histories/rmw/latest --trace',
@@ -14,28 +13,28 @@ export default class ReplayCommand extends HermesCommand {
     '<%= config.bin %> replay scenario.json --protocol raft --runtime process',
   ];
   static override args = {
-    run: Args.string({ description: 'which run, or which trace; default: the latest run' }),
+    run: Args.string({ description: 'run or trace to replay (default: the latest run)' }),
   };
   static override flags = {
-    trace: Flags.boolean({ description: 'check the recorded steps against fresh machines' }),
+    trace: Flags.boolean({ description: 'check the recorded steps against fresh state machines' }),
     rules: Flags.option({
       options: ['ours', 'published'] as const,
-      description: 'named traces: by our rules, or by those of the paper',
+      description: "named traces: use the corrected rules (ours) or the paper's (published)",
     })(),
     target: Flags.string({
       aliases: ['system'],
-      description: 'another target than that of the run: ./target.ts',
+      description: "use this target instead of the run's, for example ./target.ts",
     }),
     protocol: Flags.string({
       default: 'paxos',
-      description: 'scenarios: what the replicas run',
+      description: 'scenarios: protocol of the replicas',
     }),
     runtime: Flags.option({
       options: ['sim', 'auto', 'process', 'netns', 'docker'] as const,
       default: 'sim',
-      description: 'scenarios: where they run',
+      description: 'scenarios: runtime of the replicas',
     })(),
-    store: Flags.string({ default: 'histories', description: 'folder of the recorded runs' }),
+    store: Flags.string({ default: 'histories', description: 'directory of recorded runs' }),
   };
 
   async run(): Promise<object> {
@@ -57,7 +56,7 @@ export default class ReplayCommand extends HermesCommand {
     const { runFigure } = await import('../src/report/charts/throughput-figure.ts');
     const { listenToSignals } = await import('../src/cli/fuzz/signals.ts');
     const { plainView } = await import('../src/cli/fuzz/plain-view.ts');
-    using signals = listenToSignals(() => this.note('finishing: the history so far is judged'));
+    using signals = listenToSignals(() => this.note('stopping: checking the history so far'));
     const view = this.silent ? undefined : plainView((line) => this.note(line));
     try {
       const options = {
@@ -79,12 +78,12 @@ export default class ReplayCommand extends HermesCommand {
             )
           : await replayScenario(args.run as string, scenario, flags, options, view ?? {});
       view?.close();
-      this.log(formatRun(replayed.result, { verbose: this.told === 'much' }));
+      this.log(formatRun(replayed.result, { verbose: this.told === 'verbose' }));
       this.log(replayText(replayed));
       const { result, ...replay } = replayed;
       if (replay.same === false && !replay.otherVersion)
-        throw new Error('a simulated run was not repeated to the byte');
-      // A run that took another course does not show that the recorded one would pass now.
+        throw new Error('a simulated run was not reproduced exactly');
+      // A run that diverged does not show that the recorded one would pass now.
       const inconclusive = replay.same === false && result.verdict.valid === true;
       this.exitWith(inconclusive ? 'unknown' : result.verdict.valid);
       return { ...result.results, replay };
@@ -93,19 +92,21 @@ export default class ReplayCommand extends HermesCommand {
     }
   }
 
-  /** What the page for browsers plays. */
+  /** Replays a playground link. */
   async #scene(text: string): Promise<object> {
     const { replayScene } = await import('../src/kv/replay/replay-scene.ts');
     const replayed = await replayScene(text);
     this.log(replayed.diagram.trimEnd());
     const { valid, step } = replayed;
-    this.log(valid ? `✔ every answer of ${step} steps is right` : `✘ wrong at step ${step}`);
+    this.log(
+      valid ? `✔ all responses in ${step} steps are correct` : `✘ violation at step ${step}`,
+    );
     this.log(`page  ${replayed.page}`);
     this.exitWith(valid);
     return replayed;
   }
 
-  /** A test of nodes that speak Maelstrom's protocol. */
+  /** Replays a stored Maelstrom test. */
   #nodes(folder: string): Promise<object> {
     const json = this.jsonEnabled() ? ['--json'] : [];
     return this.config.runCommand('maelstrom:replay', [folder, ...json]);
@@ -124,7 +125,7 @@ export default class ReplayCommand extends HermesCommand {
     const { drawText } = await import('../src/base/diagram/draw-text.ts');
     const trace = await namedTrace(name, { rules });
     const broken = trace.broken.map(({ invariant, message }) => `${invariant}: ${message}`);
-    const title = `${trace.name}, ${rules === 'ours' ? 'our rules' : 'the published rules'}: ${trace.about}`;
+    const title = `${trace.name}, ${rules === 'ours' ? 'corrected rules' : 'published rules'}: ${trace.about}`;
     this.log(drawText(trace.events, { clock: 'steps', title, notes: broken }).trimEnd());
     const { sceneOfTrace } = await import('../src/kv/replay/told-trace.ts');
     const { pageLink } = await import('../src/kv/scene/page-text.ts');

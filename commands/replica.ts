@@ -1,4 +1,3 @@
-/** `hermes replica`: one replica in the foreground, as by hand in three terminals. */
 import { REPLICA_FLAGS, type ReplicaFlag } from '../src/kv/server/replica-flags.ts';
 import { HermesCommand } from '../src/cli/hermes-command.ts';
 import { Flags, type Interfaces } from '../src/cli/oclif.ts';
@@ -6,7 +5,7 @@ import { Flags, type Interfaces } from '../src/cli/oclif.ts';
 export default class ReplicaCommand extends HermesCommand {
   static override summary = 'run one replica in the foreground';
   static override description =
-    'One process, one replica: clients speak RESP to it (redis-cli works), its log is JSON lines on stderr, Ctrl-C stops it. A cluster by hand, step by step: docs/replica.md.';
+    'Runs one replica. Clients connect over RESP (redis-cli works), the log goes to stderr as JSON lines, and Ctrl-C stops it. To set up a cluster by hand, see docs/replica.md.';
   static override examples = [
     '<%= config.bin %> replica --id 1 --peers 2=127.0.0.1:7502,3=127.0.0.1:7503 --data ./n1 --bootstrap',
     '<%= config.bin %> replica --config n1.json -v',

@@ -1,26 +1,24 @@
-/** `hermes report RUN`: a page that shows the run. */
 import { HermesCommand } from '../src/cli/hermes-command.ts';
 import { Args, Flags } from '../src/cli/oclif.ts';
 
 export default class ReportCommand extends HermesCommand {
-  static override summary =
-    'write the page of a run: verdict, evidence, everything over one time axis';
+  static override summary = "write a run's HTML report";
   static override description =
-    'RUN is the folder of a run, a file in it, a history file, a seed, or nothing: the latest run. The page is one HTML file that opens without network. A run or history without a verdict is judged first.';
+    'RUN is a run directory, a file in it, a history file, or a seed; the default is the latest run. The report is one self-contained HTML file with the verdict, the evidence and a timeline. A history that has no verdict yet is checked first.';
   static override examples = [
     '<%= config.bin %> report',
     '<%= config.bin %> report histories/examples/read-while-invalid.jsonl --out example.html',
   ];
   static override args = {
-    run: Args.string({ description: 'which run; default: the latest' }),
+    run: Args.string({ description: 'run to report on (default: the latest)' }),
   };
   static override flags = {
     out: Flags.string({
       char: 'o',
-      description: "file to write (default: report.html in the run's folder)",
+      description: "output file (default: report.html in the run's directory)",
     }),
-    open: Flags.boolean({ description: 'show it in the browser' }),
-    store: Flags.string({ default: 'histories', description: 'folder of the recorded runs' }),
+    open: Flags.boolean({ description: 'open the report in a browser' }),
+    store: Flags.string({ default: 'histories', description: 'directory of recorded runs' }),
   };
 
   async run(): Promise<object> {

@@ -1,11 +1,10 @@
-/** `hermes runs`: what was run, and what came out. */
 import { HermesCommand } from '../src/cli/hermes-command.ts';
 import { Flags } from '../src/cli/oclif.ts';
 
 export default class RunsCommand extends HermesCommand {
-  static override summary = 'list the recorded runs, the newest first';
+  static override summary = 'list the recorded runs, newest first';
   static override description =
-    'Of each run its verdict, when it began (UTC), the workload, the seed, how large its folder is, and what ran. Wherever a command takes a RUN, the seed stands for the newest run that has it.';
+    "Shows each run's verdict, start time (UTC), workload, seed, size on disk and system. Any command that takes a RUN also accepts a seed, which selects the newest run with that seed.";
   static override examples = [
     '<%= config.bin %> runs',
     '<%= config.bin %> runs --verdict invalid',
@@ -13,24 +12,30 @@ export default class RunsCommand extends HermesCommand {
     '<%= config.bin %> runs remove --older-than 7d',
   ];
   static override flags = {
-    limit: Flags.integer({ char: 'n', min: 1, default: 20, description: 'how many at most' }),
+    limit: Flags.integer({
+      char: 'n',
+      min: 1,
+      default: 20,
+      description: 'maximum number of runs to list',
+    }),
     verdict: Flags.option({
-      options: ['valid', 'invalid', 'unknown', 'unjudged'] as const,
-      description: 'those that came to this',
+      options: ['valid', 'invalid', 'unknown', 'unchecked', 'unjudged'] as const,
+      description: 'only runs with this verdict (unjudged is a deprecated name for unchecked)',
     })(),
-    workload: Flags.string({ char: 'w', description: 'those of this workload' }),
-    store: Flags.string({ default: 'histories', description: 'folder of the recorded runs' }),
+    workload: Flags.string({ char: 'w', description: 'only runs of this workload' }),
+    store: Flags.string({ default: 'histories', description: 'directory of recorded runs' }),
   };
 
   async run(): Promise<object> {
     const { flags } = await this.parse(RunsCommand);
     const { findKept } = await import('../src/kv/replay/kept-runs.ts');
     const { keptRows } = await import('../src/report/kept-text.ts');
-    const { store, limit, verdict, workload } = flags;
+    const { store, limit, workload } = flags;
+    const verdict = flags.verdict === 'unchecked' ? 'unjudged' : flags.verdict;
     const { runs, more } = await findKept(store, { limit, verdict, workload });
     for (const row of keptRows(runs, process.stdout.columns)) this.log(row);
-    if (runs.length === 0) this.note(`no such run in ${store}: hermes fuzz makes one`);
-    if (more) this.note(`older ones are there too: hermes runs --limit ${limit * 5}`);
+    if (runs.length === 0) this.note(`no matching runs in ${store}; hermes fuzz records one`);
+    if (more) this.note(`there are older runs; list them with hermes runs --limit ${limit * 5}`);
     return { runs, more };
   }
 }

@@ -1,35 +1,34 @@
-/** `hermes shrink RUN`: the smallest plan that fails as the run did. */
 import { dirname } from 'node:path';
 import { HermesCommand } from '../src/cli/hermes-command.ts';
 import { Args, Flags } from '../src/cli/oclif.ts';
 
 export default class ShrinkCommand extends HermesCommand {
-  static override summary = 'make a failing run as small as it can be, and draw what goes wrong';
+  static override summary = 'reduce a failing run to a minimal example';
   static override description =
-    'Leaves out faults, operations, keys, clients and nodes as long as the same anomaly comes out; a simulated run then step by step. The plan, a message diagram (text and SVG) and what suffices lie in the folder "shrunk" of the run. On real clusters the smallest is run ten times to say how often it shows. Ctrl-C keeps the smallest so far.';
+    'Removes faults, operations, keys, clients and nodes for as long as the same anomaly occurs; a simulated run is then reduced step by step. The resulting plan and a sequence diagram (text and SVG) are written to the "shrunk" subdirectory of the run. On a real cluster, the smallest plan is run ten times to measure how often it fails. Ctrl-C keeps the smallest plan found so far.';
   static override examples = [
     '<%= config.bin %> shrink',
     '<%= config.bin %> shrink histories/rmw/latest --tries 10 --time-limit 900',
   ];
   static override args = {
-    run: Args.string({ description: 'which run; default: the latest' }),
+    run: Args.string({ description: 'run to shrink (default: the latest)' }),
   };
   static override flags = {
     tries: Flags.integer({
       default: 3,
       min: 1,
-      description: 'real clusters: runs of a plan before it counts as harmless',
+      description: 'real clusters: number of runs before a plan counts as passing',
     }),
     'time-limit': Flags.integer({
       default: 600,
       min: 1,
-      description: 'seconds after which the smallest so far is good enough',
+      description: 'stop after this many seconds and keep the smallest plan so far',
     }),
     target: Flags.string({
       aliases: ['system'],
-      description: 'another target than that of the run: ./target.ts',
+      description: "use this target instead of the run's, for example ./target.ts",
     }),
-    store: Flags.string({ default: 'histories', description: 'folder of the recorded runs' }),
+    store: Flags.string({ default: 'histories', description: 'directory of recorded runs' }),
   };
 
   async run(): Promise<object> {
@@ -41,7 +40,7 @@ export default class ShrinkCommand extends HermesCommand {
     }
     const { shrinkRun, sizeText } = await import('../src/cli/shrink/shrink-run.ts');
     const { listenToSignals } = await import('../src/cli/fuzz/signals.ts');
-    using signals = listenToSignals(() => this.note('finishing: the smallest so far is kept'));
+    using signals = listenToSignals(() => this.note('stopping: keeping the smallest plan so far'));
     const result = await shrinkRun({
       run: args.run,
       store: flags.store,
@@ -55,12 +54,12 @@ export default class ShrinkCommand extends HermesCommand {
     const { renewLinks } = await import('../src/report/html/renew-links.ts');
     await renewLinks(dirname(dirname(result.files['plan'] ?? '.')));
     const { before, after, reproduction, steps, files, tries, notes, page } = result;
-    const stepText = steps === null ? '' : `; of its ${steps.before} steps ${steps.after} suffice`;
+    const stepText = steps === null ? '' : `; ${steps.after} of its ${steps.before} steps suffice`;
     this.log(result.diagram);
     this.log(
       `✔ from  ${sizeText(before)}\n  to    ${sizeText(after)}${stepText}   (${tries} tries)`,
     );
-    this.log(`  shows in ${reproduction.failures} of ${reproduction.tries} runs`);
+    this.log(`  fails in ${reproduction.failures} of ${reproduction.tries} runs`);
     this.log(`  files ${Object.values(files).join('\n        ')}`);
     if (page !== undefined) this.log(`  page  ${page}`);
     for (const note of notes) this.note(`warning: ${note}`);

@@ -1,4 +1,4 @@
-/** Traces of real replicas, from `fuzz --trace` to drawings and to fresh machines; runs repeated and shrunk. */
+/** Tests traces of real replicas end to end: recording, diagrams, replay and shrinking. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
@@ -15,7 +15,7 @@ const simulated = join(dir, 'simulated');
 
 const hermes = (...argv: string[]): Promise<Ended> => start(argv, env).ended;
 
-/** A traced run in which somebody is killed and comes back. */
+/** Records a traced run in which a node is killed and restarted. */
 async function trace(runtime: string, store: string): Promise<void> {
   const { stdout, stderr } = await hermes(
     ...['fuzz', '--runtime', runtime, '--trace', '--store', store, '--seed', '7', '--json'],
@@ -31,13 +31,13 @@ async function isTakenAgain(store: string): Promise<void> {
   const { code, stdout } = await hermes('replay', '--trace', '--store', store, '--json');
   const taken = JSON.parse(stdout) as TraceReplay;
   expect(taken).toMatchObject({ valid: true, deviations: [] });
-  expect(taken.lives).toBeGreaterThan(3); // somebody was killed and came back
+  expect(taken.lives).toBeGreaterThan(3); // At least one node was restarted.
   expect(taken.steps).toBeGreaterThan(1000);
   expect(code).toBe(0);
 }
 
 test(
-  'what replicas did on sockets, through kills, fresh machines do again, byte for byte',
+  'fresh state machines reproduce a trace of real processes exactly, across kills',
   () => isTakenAgain(real),
   60_000,
 );
@@ -45,7 +45,7 @@ test(
 const trouble = await noDocker();
 
 test.skipIf(trouble !== undefined)(
-  'and what they did in containers',
+  'fresh state machines reproduce a trace recorded in containers',
   async () => {
     const store = join(dir, 'containers');
     await trace('docker', store);
@@ -54,7 +54,7 @@ test.skipIf(trouble !== undefined)(
   180_000,
 );
 
-test('a trace in which one answer was changed is caught', async () => {
+test('detects a trace with one altered response', async () => {
   const path = join(real, 'latest', 'trace.jsonl');
   const sound = readFileSync(path, 'utf8');
   const lines = sound.split('\n');
@@ -72,18 +72,18 @@ test('a trace in which one answer was changed is caught', async () => {
   expect(code).toBe(1);
 }, 60_000);
 
-test('one write of it is drawn as on paper', async () => {
+test('draws one write as a sequence diagram', async () => {
   const svg = join(dir, 'one.svg');
   const { code, stdout } = await hermes('diagram', '--store', real, '--svg', svg);
   expect(code).toBe(0);
   for (const part of [/c\d+ write/, /INV \d/, /ACK \d/, /VAL \d/, /W \d/, /V \d/])
     expect(stdout).toMatch(part);
-  // Three members: two INVs, two ACKs, and who was told.
+  // With three members, a write needs two INVs and two ACKs before the client gets its response.
   expect(stdout.match(/─ACK/g)?.length).toBeGreaterThanOrEqual(2);
   expect(readFileSync(svg, 'utf8')).toMatch(/^<svg /);
 }, 60_000);
 
-test('a simulated run is repeated to the last byte, and shrinks to a handful of steps', async () => {
+test('repeats a simulated run exactly and shrinks it to a few steps', async () => {
   await hermes(
     ...['fuzz', '--runtime', 'sim', '--bug', 'read-while-invalid', '--seed', '1', '--json'],
     ...['--ops', '300', '--keys', '3', '--store', simulated, '--no-report'],
@@ -97,5 +97,5 @@ test('a simulated run is repeated to the last byte, and shrinks to a handful of 
   expect(shrunk.diagram).toContain('INV');
   const again = await hermes('replay', run, '--store', simulated);
   expect(again.stdout).toContain('to the last byte');
-  expect(again.code).toBe(1); // invalid, as before
+  expect(again.code).toBe(1); // The run is still invalid.
 }, 120_000);

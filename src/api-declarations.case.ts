@@ -1,19 +1,19 @@
 /**
- * Flattens the declarations behind `src/api.ts` into one text, so that a change of the public interface
- * shows in a diff: every exported name and every declaration that those mention, without comments.
+ * Flattens the declarations reachable from `src/api.ts` into one text without comments, so that any change to the
+ * public interface appears in a diff.
  */
 import { posix } from 'node:path';
 
 interface File {
-  /** Top-level declarations by name, as written, without `export` and `declare`. */
+  /** The top-level declarations by name, without `export` and `declare`. */
   readonly declared: Map<string, string>;
-  /** Local name → where it comes from. */
+  /** The origin of each imported name. */
   readonly imported: Map<string, { path: string; name: string }>;
 }
 
 /**
- * The declarations that a user of `entry` can reach, one after the other, ordered by file and name. `read`
- * gives the text of a declaration file by its path (`src/base/operation.d.ts`). Packages are left out.
+ * Returns the declarations reachable from `entry`, ordered by file and name, excluding those of packages. `read`
+ * returns the text of a declaration file such as `src/base/operation.d.ts`.
  */
 export function reachable(entry: string, read: (path: string) => string): string {
   const files = new Map<string, File>();
@@ -67,13 +67,13 @@ function parse(path: string, source: string): File {
       );
     if (own === null) continue;
     const [, declaration = '', name = ''] = own;
-    const before = file.declared.get(name); // overloads
+    const before = file.declared.get(name); // An overloaded function has several declarations.
     file.declared.set(name, before === undefined ? declaration : `${before}\n${declaration}`);
   }
   return file;
 }
 
-/** Top-level statements: each ends with `;` or a closing brace at the start of a line, outside brackets. */
+/** Splits a file into top-level statements. Each ends with `;` or a closing brace at the start of a line. */
 function statements(text: string): string[] {
   const found: string[] = [];
   let depth = 0;

@@ -1,4 +1,4 @@
-/** The public interface, pinned: what a test in somebody else's repository sees. */
+/** Pins the public interface. */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,7 +10,7 @@ import { reachable } from './api-declarations.case.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
-test('the declarations are those of the snapshot (npx vitest run src/api.test.ts -u regenerates it)', async () => {
+test('the declarations match the snapshot (npx vitest run src/api.test.ts -u regenerates it)', async () => {
   const out = mkdtempSync(join(tmpdir(), 'hermes-api-'));
   try {
     const args = ['-p', 'tsconfig.build.json', '--emitDeclarationOnly', '--incremental', 'false'];
@@ -25,7 +25,7 @@ test('the declarations are those of the snapshot (npx vitest run src/api.test.ts
   }
 }, 60_000);
 
-test('and the values', () => {
+test('exports the expected values', () => {
   const values = Object.entries(api).map(([name, value]) => `${name}: ${typeof value}`);
   expect(values.toSorted()).toMatchInlineSnapshot(`
     [
@@ -44,7 +44,7 @@ test('and the values', () => {
   `);
 });
 
-test('a declaration is followed through imports, renamings and files, and comments do not count', () => {
+test('follows declarations through imports and aliases, and ignores comments', () => {
   const files: Record<string, string> = {
     'src/api.d.ts':
       "export { run, type Plan as Design } from './run/a.ts';\nexport type { Op } from './base/op.ts';\n",

@@ -1,7 +1,4 @@
-/**
- * The one export list for users: what a test in somebody else's repository imports.
- * Nothing inside the project imports this file.
- */
+/** The public API. Nothing inside the project imports this file. */
 export type { NodeName, NodeStatus, Op, OpName, Outcome, Value } from './base/operation.ts';
 export { Definite, Unavailable } from './base/operation.ts';
 export { random, type Random } from './base/random.ts';

@@ -1,4 +1,4 @@
-// What a test in somebody else's project looks like: it imports the package by its name and nothing else.
+// A test as a user would write it, importing only the package by name.
 import {
   checkLinearizable,
   explain,
@@ -23,7 +23,7 @@ async function twoClients(
   return history;
 }
 
-test('a store that works is found linearizable', async () => {
+test('accepts a correct store as linearizable', async () => {
   let value = 0;
   const history = await twoClients(
     async (v) => void (value = v),
@@ -33,7 +33,7 @@ test('a store that works is found linearizable', async () => {
   expect(verdict.valid, explain(verdict)).toBe(true);
 });
 
-test('a store that forgets is found out', async () => {
+test('detects a store that loses writes', async () => {
   const history = await twoClients(
     async () => undefined,
     async () => 1,
@@ -43,7 +43,7 @@ test('a store that forgets is found out', async () => {
   expect(explain(verdict)).toContain('1');
 });
 
-test('a workload of one’s own has a type', () => {
+test('exports the type of a custom workload', () => {
   const workload: Workload<null> = {
     name: 'reads',
     needs: ['read'],

@@ -1,20 +1,19 @@
-/** `hermes runs add`: runs that somebody handed over. */
 import { HermesCommand } from '../../src/cli/hermes-command.ts';
 import { Args, Flags } from '../../src/cli/oclif.ts';
 
 export default class RunsAddCommand extends HermesCommand {
-  static override summary = 'take a run that somebody handed over into the store';
+  static override summary = 'import archived runs';
   static override description =
-    'FILE is what the page of hermes serve gives for a run: a .tar.gz of its folder. All commands then know it.';
+    'FILE is the .tar.gz archive of a run, as downloaded from hermes serve. Once imported, the run is available to all commands.';
   static override examples = [
     '<%= config.bin %> runs add rmw-20261222T201357Z-7.tar.gz',
     '<%= config.bin %> runs add rmw-20261222T201357Z-7.tar.gz && <%= config.bin %> runs open 7',
   ];
   static override args = {
-    file: Args.string({ multiple: true, required: true, description: 'runs as files' }),
+    file: Args.string({ multiple: true, required: true, description: 'archives to import' }),
   };
   static override flags = {
-    store: Flags.string({ default: 'histories', description: 'folder of the recorded runs' }),
+    store: Flags.string({ default: 'histories', description: 'directory of recorded runs' }),
   };
 
   async run(): Promise<object> {

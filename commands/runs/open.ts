@@ -1,17 +1,16 @@
-/** `hermes runs open`: the page of a run, in the browser. */
 import { HermesCommand } from '../../src/cli/hermes-command.ts';
 import { Args, Flags } from '../../src/cli/oclif.ts';
 
 export default class RunsOpenCommand extends HermesCommand {
-  static override summary = 'open the page of a run in the browser';
+  static override summary = "open a run's report in a browser";
   static override description =
-    'RUN is the folder of a run, a file in it, a seed, or nothing: the latest run. A run without a page gets one.';
+    'RUN is a run directory, a file in it, or a seed; the default is the latest run. A missing report is generated first.';
   static override examples = ['<%= config.bin %> runs open', '<%= config.bin %> runs open 41'];
   static override args = {
-    run: Args.string({ description: 'which run; default: the latest' }),
+    run: Args.string({ description: 'run to open (default: the latest)' }),
   };
   static override flags = {
-    store: Flags.string({ default: 'histories', description: 'folder of the recorded runs' }),
+    store: Flags.string({ default: 'histories', description: 'directory of recorded runs' }),
   };
 
   async run(): Promise<object> {

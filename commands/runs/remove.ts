@@ -1,36 +1,36 @@
-/** `hermes runs remove`: the folders of runs that nobody needs any more. */
 import { HermesCommand } from '../../src/cli/hermes-command.ts';
 import { Args, Flags } from '../../src/cli/oclif.ts';
 
 export default class RunsRemoveCommand extends HermesCommand {
   static override summary = 'remove recorded runs';
   static override description =
-    'Those that are named, or those that every flag fits. It shows them and asks first, unless --yes is given. A run that goes on is left alone.';
+    'Removes the named runs, or the runs that match all given flags. It lists them and asks for confirmation unless --yes is given. Runs in progress are never removed.';
   static override examples = [
     '<%= config.bin %> runs remove --older-than 7d',
     '<%= config.bin %> runs remove --keep 10 --verdict valid --yes',
     '<%= config.bin %> runs remove 41',
   ];
   static override args = {
-    run: Args.string({ multiple: true, description: 'folders of runs, or seeds' }),
+    run: Args.string({ multiple: true, description: 'run directories or seeds' }),
   };
   static override flags = {
-    'older-than': Flags.string({ description: 'those that began before: 30m, 12h, 7d, 4w ago' }),
-    keep: Flags.integer({ min: 0, description: 'all but the newest of them: so many stay' }),
+    'older-than': Flags.string({ description: 'only runs older than this: 30m, 12h, 7d, 4w' }),
+    keep: Flags.integer({ min: 0, description: 'keep this many of the newest matching runs' }),
     verdict: Flags.option({
-      options: ['valid', 'invalid', 'unknown', 'unjudged'] as const,
-      description: 'those that came to this',
+      options: ['valid', 'invalid', 'unknown', 'unchecked', 'unjudged'] as const,
+      description: 'only runs with this verdict (unjudged is a deprecated name for unchecked)',
     })(),
-    workload: Flags.string({ char: 'w', description: 'those of this workload' }),
-    store: Flags.string({ default: 'histories', description: 'folder of the recorded runs' }),
-    yes: Flags.boolean({ char: 'y', description: 'do not ask' }),
+    workload: Flags.string({ char: 'w', description: 'only runs of this workload' }),
+    store: Flags.string({ default: 'histories', description: 'directory of recorded runs' }),
+    yes: Flags.boolean({ char: 'y', description: 'do not ask for confirmation' }),
   };
 
   async run(): Promise<object> {
     const { args, flags } = await this.parse(RunsRemoveCommand);
     const { chooseKept, removeRuns } = await import('../../src/kv/replay/kept-runs.ts');
     const { keptRows, keptSum } = await import('../../src/report/kept-text.ts');
-    const { store, keep, verdict, workload } = flags;
+    const { store, keep, workload } = flags;
+    const verdict = flags.verdict === 'unchecked' ? 'unjudged' : flags.verdict;
     const runs = await chooseKept(store, args.run ?? [], {
       verdict,
       workload,

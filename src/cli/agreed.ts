@@ -1,7 +1,6 @@
-/** A question with yes or no on the terminal. */
 import { createInterface } from 'node:readline/promises';
 
-/** Asks it. Only `y` and `yes` mean yes. Undefined: there is no terminal to ask on. */
+/** Asks a yes/no question, for which only `y` and `yes` count as yes. Returns undefined if there is no terminal. */
 export async function agreed(question: string): Promise<boolean | undefined> {
   if (!process.stdin.isTTY || !process.stderr.isTTY) return undefined;
   const lines = createInterface({ input: process.stdin, output: process.stderr });

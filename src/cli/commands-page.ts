@@ -1,8 +1,8 @@
-/** The reference of all commands, `docs/commands.md`, made from their own help. */
+/** Generates the command reference from the commands' own help. */
 import HermesHelp from './help.ts';
 import type { Command, Interfaces } from './oclif.ts';
 
-/** A section for each command, in alphabetical order: its summary, and its help as it is printed at that width. */
+/** Returns a section for each command in alphabetical order, with its help wrapped to `columns`. */
 export function commandsPage(config: Interfaces.Config, columns = 100): string {
   const help = new Page(config, {
     ...config.pjson.oclif.helpOptions,
@@ -15,13 +15,13 @@ export function commandsPage(config: Interfaces.Config, columns = 100): string {
   const sections = commands.map((command) => help.entry(command));
   const everywhere = GLOBAL.exec(sections[0] ?? '')?.[0] ?? '';
   return [
-    '# Commands\n\nPrinted by `hermes help --markdown`; `npm run docs` writes it to this file.\n',
-    `Every command takes these flags too:\n\n\`\`\`\n${everywhere.trim()}\n\`\`\`\n`,
+    '# Commands\n\nThis page is the output of `hermes help --markdown`. `npm run docs` regenerates it.\n',
+    `Every command also accepts these flags:\n\n\`\`\`\n${everywhere.trim()}\n\`\`\`\n`,
     ...sections.map((section) => section.replace(GLOBAL, '')),
   ].join('\n');
 }
 
-/** The section of the help that all commands share. */
+/** Matches the help section that all commands share. */
 const GLOBAL = /\nGLOBAL FLAGS\n(?: .*\n)+/;
 
 class Page extends HermesHelp {

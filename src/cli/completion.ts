@@ -1,6 +1,6 @@
 /**
- * Shell completion by oclif's plugin. Its command is imported from its file: loaded as a plugin it would be one more
- * package for everybody who installs hermes.
+ * Shell completion through oclif's plugin. Its command is imported directly, because loading it as a plugin would add a
+ * runtime dependency.
  */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -10,14 +10,14 @@ import type { Interfaces } from './oclif.ts';
 
 export const SHELLS = ['bash', 'zsh', 'powershell'] as const;
 
-/** Writes the files for all shells; returns the line that turns them on in this one. */
+/** Writes the completion scripts for all shells, and returns the line that enables them in `shell`. */
 export async function writeCompletion(
   config: Interfaces.Config,
   shell: (typeof SHELLS)[number],
 ): Promise<string> {
   await Create.run([], config);
   const dir = join(config.cacheDir, 'autocomplete');
-  // As oclif writes it, bash would no longer complete names of files.
+  // With oclif's script unchanged, bash would no longer complete file names.
   const forBash = join(dir, 'functions/bash/hermes.bash');
   const text = await readFile(forBash, 'utf8');
   await writeFile(forBash, text.replace('complete -F', 'complete -o default -F'));

@@ -33,7 +33,7 @@ function added(content: object | string, typed = '', ending = 'json'): Promise<s
   return addedBy(file, { id: 'fuzz', argv, flags: fuzz }, known);
 }
 
-test('flags of the command, and those beside the commands, stand behind what was typed', async () => {
+test('appends per-command and top-level flags to the typed arguments', async () => {
   const content = {
     store: 'runs',
     fuzz: { nodes: 3, nemesis: ['kill', 'pause'], timeLimit: 5, report: false, keep: false },
@@ -46,34 +46,44 @@ test('flags of the command, and those beside the commands, stand behind what was
   expect(await added({ fuzz: { keep: true } }, 'a -- b')).toEqual(['--keep']);
 });
 
-test.each(['--nodes 5', '--nodes=5', '-n n1', '-nn1', '--node n1'])('%s wins', async (typed) =>
-  expect(await added({ fuzz: { nodes: 3 } }, typed)).toEqual([]),
+test.each(['--nodes 5', '--nodes=5', '-n n1', '-nn1', '--node n1'])(
+  '%s overrides the config file',
+  async (typed) => expect(await added({ fuzz: { nodes: 3 } }, typed)).toEqual([]),
 );
 
-test('so does another name of the flag, and its opposite', async () => {
+test('an alias or a negation of a flag also overrides the config file', async () => {
   const content = { fuzz: { runs: 3, report: true } };
   expect(await added(content, '--test-count 2 --no-report')).toEqual([]);
 });
 
-test('the file may be code', async () => {
+test('accepts the alias of a flag as a key', async () => {
+  expect(await added({ fuzz: { testCount: 3 } })).toEqual(['--runs=3']);
+  expect(await added({ 'test-count': 3 })).toEqual(['--runs=3']);
+});
+
+test('accepts a config file written in code', async () => {
   expect(await added('export default { fuzz: { ops: 2 * 3 as number } };', '', 'ts')).toEqual([
     '--ops=6',
   ]);
 });
 
 test.each([
-  [{ fuz: {} }, '"fuz" is no command, and no flag of one.', 'Did you mean "fuzz"?'],
+  [{ fuz: {} }, '"fuz" is neither a command nor a flag.', 'Did you mean "fuzz"?'],
   [{ fuzz: { opss: 1 } }, 'hermes fuzz has no flag --opss.', 'Did you mean "ops"?'],
   [{ check: { ops: 1 } }, 'hermes check has no flag --ops.', undefined],
   [
     { fuzz: { nodes: { a: 1 } } },
-    '--nodes takes a text or a number, or a list of them.',
+    '--nodes must be a string, a number, or a list of them.',
     undefined,
   ],
-  [{ fuzz: { keep: 'yes' } }, '--keep is true or false.', undefined],
-  [[], 'holds no object of flags.', 'It holds flags by command: { "fuzz": { "nodes": 3 } }.'],
-  ['{', 'cannot be read: ', 'It holds flags by command: { "fuzz": { "nodes": 3 } }.'],
-])('%j is refused', async (content, message, hint) => {
+  [{ fuzz: { keep: 'yes' } }, '--keep must be true or false.', undefined],
+  [
+    [],
+    'does not contain an object.',
+    'Expected flags by command, such as { "fuzz": { "nodes": 3 } }.',
+  ],
+  ['{', 'cannot be read: ', 'Expected flags by command, such as { "fuzz": { "nodes": 3 } }.'],
+])('rejects %j', async (content, message, hint) => {
   const error = await added(content).catch((thrown: unknown) => thrown);
   expect(error).toMatchObject({
     name: 'UserError',

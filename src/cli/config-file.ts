@@ -1,6 +1,6 @@
 /**
- * `hermes.config.ts`, `.js` or `.json` in the working directory: flags that a project always uses, by their names on
- * the command line. Flags that are typed win.
+ * Reads a project's default flags from `hermes.config.ts`, `.js` or `.json` in the working directory. Flags on the
+ * command line take precedence.
  */
 import { readFile } from 'node:fs/promises';
 import { extname, resolve } from 'node:path';
@@ -8,7 +8,7 @@ import { nearest } from '../base/nearest.ts';
 import { UserError } from '../base/user-error.ts';
 import { importFile } from '../base/modules/import-file.ts';
 
-/** The part of oclif's flags that is needed here. */
+/** The subset of an oclif flag definition that this module needs. */
 interface Flag {
   readonly type: 'boolean' | 'option';
   readonly char?: string;
@@ -17,21 +17,20 @@ interface Flag {
   readonly exclusive?: readonly string[];
 }
 type Flags = Readonly<Record<string, Flag>>;
-/** The part of oclif's config that says which commands there are, and their flags. */
+/** The subset of oclif's config that lists the commands and their flags. */
 export interface Known {
   readonly commands: readonly { readonly id: string; readonly flags: Flags }[];
 }
 type Section = Readonly<Record<string, unknown>>;
 
 export interface Asked {
-  /** `cluster:up`. */
+  /** The command's id, such as `cluster:up`. */
   readonly id: string;
   readonly argv: readonly string[];
-  /** All flags of the command. */
   readonly flags: Flags;
 }
 
-/** The words that the file adds to the command line. Throws a `UserError` that names what is wrong in the file. */
+/** Returns the arguments that the file adds to the command line. Throws a `UserError` if the file is invalid. */
 export async function addedBy(file: string, asked: Asked, known: Known): Promise<string[]> {
   const content = await readConfig(file);
   const wrong = (message: string, hint?: string): UserError =>
@@ -42,7 +41,7 @@ export async function addedBy(file: string, asked: Asked, known: Known): Promise
     const command = known.commands.find((each) => each.id === id);
     if (command !== undefined && isSection(value)) {
       for (const [key, inner] of Object.entries(value)) {
-        const flag = flagNamed(key);
+        const flag = resolveAlias(flagNamed(key), command.flags);
         if (!(flag in command.flags))
           throw wrong(`hermes ${name} has no flag --${flag}.`, meant(flag, command.flags));
         if (id === asked.id) found.set(flag, inner);
@@ -51,15 +50,16 @@ export async function addedBy(file: string, asked: Asked, known: Known): Promise
     }
     const flag = flagNamed(name);
     const anywhere = Object.assign({}, ...known.commands.map((each) => each.flags)) as Flags;
-    if (!(flag in anywhere)) {
+    if (!(resolveAlias(flag, anywhere) in anywhere)) {
       const names = known.commands.map((each) => each.id.replaceAll(':', ' '));
       throw wrong(
-        `"${name}" is no command, and no flag of one.`,
+        `"${name}" is neither a command nor a flag.`,
         meant(name, anywhere, names) ??
-          'Flags stand below the name of their command: { "fuzz": { "nodes": 3 } }.',
+          'Put flags under the name of their command: { "fuzz": { "nodes": 3 } }.',
       );
     }
-    if (flag in asked.flags && !found.has(flag)) found.set(flag, value);
+    const own = resolveAlias(flag, asked.flags);
+    if (own in asked.flags && !found.has(own)) found.set(own, value);
   }
   return [...found].flatMap(([name, value]) => {
     const flag = asked.flags[name];
@@ -68,7 +68,7 @@ export async function addedBy(file: string, asked: Asked, known: Known): Promise
 }
 
 async function readConfig(file: string): Promise<Section> {
-  const hint = 'It holds flags by command: { "fuzz": { "nodes": 3 } }.';
+  const hint = 'Expected flags by command, such as { "fuzz": { "nodes": 3 } }.';
   let content: unknown;
   try {
     content =
@@ -78,7 +78,7 @@ async function readConfig(file: string): Promise<Section> {
   } catch (error) {
     throw new UserError(`${file} cannot be read: ${(error as Error).message}.`, hint);
   }
-  if (!isSection(content)) throw new UserError(`${file} holds no object of flags.`, hint);
+  if (!isSection(content)) throw new UserError(`${file} does not contain an object.`, hint);
   return content;
 }
 
@@ -91,18 +91,24 @@ function flagNamed(key: string): string {
   return key.replaceAll(/(?<=[a-z])[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }
 
+/** A renamed flag keeps its old name as an alias, which existing config files may use. */
+function resolveAlias(name: string, flags: Flags): string {
+  if (name in flags) return name;
+  return Object.keys(flags).find((flag) => flags[flag]?.aliases?.includes(name)) ?? name;
+}
+
 function meant(typed: string, flags: Flags, commands: readonly string[] = []): string | undefined {
   const found = nearest(typed, [...Object.keys(flags), ...commands]);
   return found === undefined ? undefined : `Did you mean "${found}"?`;
 }
 
-/** Flags that the environment can set too. It wins over the file. */
+/** These flags can also be set by an environment variable, which overrides the config file. */
 const BY_ENVIRONMENT: Readonly<Record<string, string>> = {
   runtime: 'HERMES_RUNTIME',
   'docker-host': 'DOCKER_HOST',
 };
 
-/** True: the flag was set on the command line or by the environment, or a typed flag excludes it. */
+/** Whether the flag was set on the command line or in the environment, or conflicts with a typed flag. */
 function isSettled(name: string, { argv, flags }: Asked): boolean {
   if (process.env[BY_ENVIRONMENT[name] ?? ''] !== undefined) return true;
   const end = argv.indexOf('--');
@@ -117,7 +123,7 @@ function isSettled(name: string, { argv, flags }: Asked): boolean {
 }
 
 function isTyped(name: string, flag: Flag | undefined, words: readonly string[]): boolean {
-  const long = [name, `no-${name}`, ...(flag?.aliases ?? [])];
+  const long = [name, ...(flag?.aliases ?? [])].flatMap((each) => [each, `no-${each}`]);
   return words.some(
     (word) =>
       long.some((each) => word === `--${each}` || word.startsWith(`--${each}=`)) ||
@@ -125,7 +131,7 @@ function isTyped(name: string, flag: Flag | undefined, words: readonly string[])
   );
 }
 
-/** The flag as it would be typed. */
+/** Converts a flag's value to command-line arguments. */
 function wordsOf(
   name: string,
   flag: Flag,
@@ -133,13 +139,13 @@ function wordsOf(
   wrong: (message: string) => UserError,
 ): string[] {
   if (flag.type === 'boolean') {
-    if (typeof value !== 'boolean') throw wrong(`--${name} is true or false.`);
+    if (typeof value !== 'boolean') throw wrong(`--${name} must be true or false.`);
     if (value) return [`--${name}`];
     return flag.allowNo === true ? [`--no-${name}`] : [];
   }
   const values: readonly unknown[] = Array.isArray(value) ? value : [value];
   const plain = (each: unknown): each is string | number =>
     ['string', 'number'].includes(typeof each);
-  if (!values.every(plain)) throw wrong(`--${name} takes a text or a number, or a list of them.`);
+  if (!values.every(plain)) throw wrong(`--${name} must be a string, a number, or a list of them.`);
   return values.map((each) => `--${name}=${each}`);
 }

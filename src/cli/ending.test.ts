@@ -6,7 +6,7 @@ import { endingOf, endingText } from './ending.ts';
 const errno = (code: string, syscall: string | undefined = 'open') =>
   Object.assign(new Error(`${code}: it failed`), { code, syscall });
 
-describe('exit codes of what was thrown', () => {
+describe('exit codes for errors', () => {
   test.each([
     ['a mistake of the user', new UserError('no such history'), 254],
     ['wrong input as seen by oclif', new Errors.CLIError('Nonexistent flag: --x'), 254],
@@ -28,7 +28,7 @@ describe('exit codes of what was thrown', () => {
     ['no error at all', 'a string', 255],
     [
       'a signal before a verdict',
-      Object.assign(new Error('ended by SIGINT'), { name: 'EndedBySignal', exitCode: 130 }),
+      Object.assign(new Error('terminated by SIGINT'), { name: 'EndedBySignal', exitCode: 130 }),
       130,
     ],
     [
@@ -46,7 +46,7 @@ describe('exit codes of what was thrown', () => {
   });
 });
 
-test('one sentence on what is wrong, one on what to do, and the stack only for DEBUG', () => {
+test('prints the cause and the fix, and the stack only with DEBUG', () => {
   const error = new UserError('port 7101 is taken.', 'Choose another.\nOr stop it.');
   const ending = endingOf(error);
   expect(endingText(ending, error, false)).toBe(
@@ -55,11 +55,11 @@ test('one sentence on what is wrong, one on what to do, and the stack only for D
   expect(endingText(ending, error, true)).toContain('ending.test.ts');
 });
 
-test("oclif's own pointer to the help is cut: ours names the command", () => {
+test("replaces oclif's help hint with one that names the command", () => {
   const error = new Errors.CLIError('Nonexistent flag: --x\nSee more help with --help');
   expect(endingOf(error).message).toBe('Nonexistent flag: --x');
 });
 
-test('nothing is printed when there is nothing to say', () => {
+test('prints nothing for an exit without a message', () => {
   expect(endingText(endingOf(new Errors.ExitError(0)), undefined, true)).toBe('');
 });

@@ -1,34 +1,31 @@
-/**
- * How the program ends after an error: the exit code and the message. Codes are decided only here and by `EXIT`;
- * verdicts (1, 2) never come through here.
- */
+/** Maps errors to exit codes and messages. The exit codes of verdicts (1 and 2) never come from here. */
 import { mendOf as mendErrno } from '../base/file-error.ts';
 import { printable } from '../base/printable.ts';
 import { redact } from '../base/secrets.ts';
 import { UserError } from '../base/user-error.ts';
 
-/** Exit codes (see the README). After a signal that came before the verdict: 128 + its number. */
+/** The exit codes. A signal that arrives before the verdict gives 128 plus its number. */
 export const EXIT = { valid: 0, invalid: 1, unknown: 2, user: 254, ours: 255 } as const;
 
 export interface Ending {
   readonly code: number;
-  /** Undefined: the command has already said it, or only help was asked for. */
+  /** It is undefined if the command has already reported the error, or if only help was requested. */
   readonly message?: string;
   readonly hint?: string | undefined;
 }
 
-/** What oclif adds to the errors that it throws for wrong input. */
+/** The properties that Node and oclif add to errors. */
 interface Thrown extends Error {
   readonly code?: string;
   readonly syscall?: string;
   readonly oclif?: { readonly exit?: number };
-  /** For `EndedBySignal`: 128 + its number. For `InitFailed`: the code that Maelstrom has for it. */
+  /** For `EndedBySignal`, 128 plus the signal number; for `InitFailed`, Maelstrom's exit code. */
   readonly exitCode?: number;
 }
 
 /**
- * The ending for anything that was thrown. 254 for what the user can mend: a `UserError`, input that oclif refuses, an
- * errno with a known remedy. 255 for the rest, which is our fault.
+ * Returns 254 for errors that the user can fix: a `UserError`, input that oclif rejects, or an errno with a known
+ * remedy. Anything else is a bug in hermes and gives 255.
  */
 export function endingOf(error: unknown): Ending {
   const { code, message, hint } = classify(error);
@@ -44,7 +41,7 @@ function classify(error: unknown): Ending {
   if (error instanceof UserError)
     return { code: EXIT.user, message: error.message, hint: error.hint };
   if (!(error instanceof Error))
-    return ours(`something that is no error was thrown: ${String(error)}`);
+    return ours(`a value that is not an Error was thrown: ${String(error)}`);
   const thrown: Thrown = error;
   const { name, exitCode = EXIT.ours } = thrown;
   if (name === 'EndedBySignal') return { code: exitCode };
@@ -60,7 +57,7 @@ function classify(error: unknown): Ending {
   return ours(thrown.message === '' ? thrown.name : thrown.message);
 }
 
-/** The lines for stderr, with the stack only where `DEBUG` is set. */
+/** Formats the error for stderr, with its stack if `debug` is set. */
 export function endingText(ending: Ending, error: unknown, debug: boolean): string {
   if (ending.message === undefined) return '';
   const lines = [`Error: ${ending.message}`];
@@ -71,7 +68,7 @@ export function endingText(ending: Ending, error: unknown, debug: boolean): stri
 
 function mendOf(errno: string | undefined, syscall: string): string | undefined {
   if (errno === 'ENOENT' && syscall.startsWith('spawn')) {
-    return 'That program is not installed; hermes doctor lists what is needed for what.';
+    return 'That program is not installed; hermes doctor lists the requirements.';
   }
   return mendErrno(errno);
 }
@@ -80,17 +77,17 @@ function ours(message: string): Ending {
   return {
     code: EXIT.ours,
     message,
-    hint: 'This is a fault in hermes, not in what you asked for. DEBUG=1 shows where it happened.',
+    hint: 'This is a bug in hermes, not a problem with your input. Run with DEBUG=1 for a stack trace.',
   };
 }
 
-/** `exitWith` sets the codes 1 and 2 of verdicts; nothing else may end with them. */
+/** Exit codes 1 and 2 are reserved for verdicts, which set them through `exitWith`. */
 function exitAsked(code: number | undefined): number {
   if (code === undefined || code === EXIT.valid) return EXIT.valid;
   return code > EXIT.unknown ? code : EXIT.ours;
 }
 
-/** oclif's message in one line, without its pointer to the help: ours names the command. */
+/** Returns oclif's message on one line, without its generic help hint. */
 function wrongInput(message: string): string {
   return message
     .replace(/\nSee more help with --help$/, '')

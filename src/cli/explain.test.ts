@@ -7,10 +7,10 @@ import { entryText, explain } from './explain.ts';
 
 let config: Config;
 beforeEach(async () => {
-  config = await sourceConfig(); // printing help changes the ids of commands in place
+  config = await sourceConfig(); // Printing help modifies the command ids in place.
 });
 
-/** What `explain` returns and prints. */
+/** Returns the result of `explain` and its output. */
 async function told(
   words: readonly string[],
   quiet = false,
@@ -27,38 +27,38 @@ async function told(
   }
 }
 
-test('a word: its entry, in any spelling', async () => {
+test('explains a term in any of its spellings', async () => {
   const { result, text } = await told(['read', 'skew']);
   expect(result).toMatchObject({ word: 'G-single' });
   expect(text).toBe(entryText(wordOf('G-single') ?? WORDS[0]!));
 });
 
-test('a topic: its commands', async () => {
+test('lists the commands of a topic', async () => {
   expect((await told(['cluster'])).text).toContain('cluster up');
 });
 
-test('a command: its help, examples first', async () => {
+test('shows the help of a command, with examples first', async () => {
   const { result, text } = await told(['cluster', 'up']);
   expect(result).toEqual({ command: 'cluster up' });
   expect(text.indexOf('EXAMPLES')).toBeGreaterThan(0);
   expect(text.indexOf('EXAMPLES')).toBeLessThan(text.indexOf('USAGE'));
 });
 
-test('nothing: where to begin, and all commands', async () => {
+test('shows examples and all commands without an argument', async () => {
   const { text } = await told([]);
   expect(text).toContain('$ hermes fuzz\n');
   expect(text).toContain('COMMANDS');
   expect(text).not.toContain('VERSION');
 });
 
-test('quiet prints nothing and returns the same', async () => {
+test('returns the same result without printing when quiet', async () => {
   const loud = await told(['lease']);
   const quiet = await told(['lease'], true);
   expect(quiet).toEqual({ result: loud.result, text: '' });
   expect((await told(['fuzz'], true)).text).toBe('');
 });
 
-test('an unknown word: the nearest one, and the list', async () => {
+test('suggests the nearest term for an unknown one, and lists all terms', async () => {
   const error = await explain(['leese'], config, true).catch((e: unknown) => e);
   expect(error).toBeInstanceOf(UserError);
   expect((error as UserError).hint).toContain('Did you mean hermes help lease?');
@@ -67,7 +67,7 @@ test('an unknown word: the nearest one, and the list', async () => {
   expect((far as UserError).hint).toContain('linearizable');
 });
 
-test('entries fit 80 columns, and their text is all there', () => {
+test('wraps entries to 80 columns without losing text', () => {
   for (const entry of WORDS) {
     const [, , ...lines] = entryText(entry).split('\n');
     const prose = lines.slice(0, lines.indexOf(''));

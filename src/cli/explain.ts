@@ -1,4 +1,4 @@
-/** `hermes help …`: explains a word, or shows the help of a command or topic. */
+/** Implements `hermes help`. */
 import { fold } from '../base/fold.ts';
 import { pasteable } from '../base/pasteable.ts';
 import { UserError } from '../base/user-error.ts';
@@ -8,8 +8,8 @@ import { wrap } from '../base/wrap.ts';
 import { type Interfaces, loadHelpClass } from './oclif.ts';
 
 /**
- * Prints what is known about `typed` (unless `quiet`) and returns it. A command wins over a word of the same name.
- * Throws a `UserError` with the nearest known word if there is neither.
+ * Explains a term, command or topic, and prints the result unless `quiet` is set. A command takes precedence over a
+ * term of the same name. Throws a `UserError` with a suggestion if there is neither.
  */
 export async function explain(
   typed: readonly string[],
@@ -32,7 +32,7 @@ export async function explain(
   return { word: entry.word, means: entry.means, example: entry.example };
 }
 
-/** An entry, at most 78 columns wide, less on a narrow terminal. The example is indented and not wrapped. */
+/** Formats an entry to at most 78 columns. Its example is indented but not wrapped. */
 export function entryText({ word, also, means, example }: Word): string {
   const heading = also === undefined ? word : `${word} (${also.join(', ')})`;
   const indented = example.split('\n').map((line) => `  ${line}`);
@@ -59,9 +59,6 @@ function unknownWord(phrase: string, config: Interfaces.Config): UserError {
     [...words, ...commands],
     (word) => `${config.bin} help ${word}`,
   );
-  const list = `All words: ${WORDS.map(({ word }) => word).join(', ')}.`;
-  return new UserError(
-    `"${phrase}" is neither a word we explain nor a command.`,
-    suggestion + list,
-  );
+  const list = `Known terms: ${WORDS.map(({ word }) => word).join(', ')}.`;
+  return new UserError(`"${phrase}" is neither a known term nor a command.`, suggestion + list);
 }

@@ -1,4 +1,7 @@
-/** The help of commands: oclif's, but with the examples first, since most readers look for a command to paste. */
+/**
+ * oclif's command help, with the examples first because most readers look for a command to paste, and the global flags
+ * last.
+ */
 import { fold } from '../base/fold.ts';
 import { pasteable } from '../base/pasteable.ts';
 import { type Command, CommandHelp, Help } from './oclif.ts';
@@ -6,11 +9,17 @@ import { type Command, CommandHelp, Help } from './oclif.ts';
 class ExamplesFirst extends CommandHelp {
   protected override sections(): ReturnType<CommandHelp['sections']> {
     const sections = super.sections();
-    const first = sections.filter(({ header }) => header === 'EXAMPLES');
-    return [...first, ...sections.filter(({ header }) => header !== 'EXAMPLES')];
+    const isExamples = ({ header }: { header: string }): boolean => header === 'EXAMPLES';
+    return [...sections.filter(isExamples), ...sections.filter((section) => !isExamples(section))];
   }
 
-  /** Lists the choices with commas and spaces, so that lines can be broken. */
+  protected override groupFlags(flags: Command.Flag.Any[]): ReturnType<CommandHelp['groupFlags']> {
+    const { mainFlags, flagGroups } = super.groupFlags(flags);
+    const { GLOBAL, ...others } = flagGroups;
+    return { mainFlags, flagGroups: { ...others, ...(GLOBAL && { GLOBAL }) } };
+  }
+
+  /** Separates choices with commas and spaces, so that the line can wrap. */
   protected override flags(flags: Command.Flag.Any[]): [string, string | undefined][] | undefined {
     return super
       .flags(flags)
@@ -23,7 +32,7 @@ class ExamplesFirst extends CommandHelp {
       ]);
   }
 
-  /** Leaves out the empty lines between examples of one line each. */
+  /** Removes the blank lines between one-line examples. */
   protected override examples(
     examples: Command.Example[] | undefined | string,
   ): string | undefined {
@@ -34,8 +43,8 @@ class ExamplesFirst extends CommandHelp {
   }
 
   /**
-   * Corrects oclif's indentation: it trims that of the first flag, and counts two columns too few where descriptions
-   * stand below the flags.
+   * Corrects oclif's indentation. It trims that of the first flag, and is two columns short when descriptions go below
+   * the flags.
    */
   override renderList(...[rows, options]: Parameters<CommandHelp['renderList']>): string {
     const list = super.renderList(rows, options);
@@ -44,7 +53,7 @@ class ExamplesFirst extends CommandHelp {
     return `${/^ */.exec(rows[0]?.[0] ?? '')?.[0] ?? ''}${list}`;
   }
 
-  /** Leaves out the summary (or the first line that serves as one), which stands at the top already. */
+  /** Omits the summary, or the first line that serves as one, because it is already at the top. */
   protected override description(): string | undefined {
     const { summary, description = '' } = this.command;
     const text = summary === undefined ? description.split('\n').slice(1).join('\n') : description;

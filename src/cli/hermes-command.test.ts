@@ -29,7 +29,7 @@ afterEach(() => {
   process.exitCode = undefined;
 });
 
-/** Runs the sample; the code is that of the exit it asked for, else of the process. */
+/** Runs the sample command. The exit code is the one it requested, or else the process's. */
 async function ended(
   ...argv: string[]
 ): Promise<{ code: unknown; stdout: string; stderr: string }> {
@@ -54,19 +54,19 @@ test.each([
   [true, 0],
   [false, 1],
   ['unknown', 2],
-] as const)('the verdict %s ends with %i', async (value, code) => {
+] as const)('exits with the code for the verdict %s: %i', async (value, code) => {
   verdict = value;
   expect((await ended()).code).toBe(code);
 });
 
-test('--json prints the document alone on stdout; remarks go to stderr', async () => {
+test('--json prints only the document on stdout, and notes go to stderr', async () => {
   verdict = true;
   const { stdout, stderr } = await ended('--json');
   expect(JSON.parse(stdout)).toEqual({ verdict: true });
   expect(stderr).toBe('a remark\n');
 });
 
-test('what the user can mend: 254, a sentence and a hint, under --json a document too', async () => {
+test('exits with 254 and a hint after a user error, with a document under --json', async () => {
   thrown = new UserError('port 7101 is taken.', 'Choose another.');
   const plain = await ended();
   expect(plain.code).toBe(254);
@@ -77,14 +77,14 @@ test('what the user can mend: 254, a sentence and a hint, under --json a documen
   });
 });
 
-test('a mistyped flag: the one that was meant, and where the help is', async () => {
+test('suggests the intended flag and points to the help', async () => {
   const { code, stderr } = await ended('--sede', '4');
   expect(code).toBe(254);
   expect(stderr).toContain('Did you mean --seed? All flags: hermes sample --help');
   expect((await ended('--seed', 'x')).stderr).toContain('All flags: hermes sample --help');
 });
 
-test('a command with a --config of its own gets what was typed', async () => {
+test('passes --config through to a command that defines it', async () => {
   class Own extends Sample {
     static override flags = { ...Sample.flags, config: Flags.string({ options: ['3-w11'] }) };
   }
@@ -92,9 +92,9 @@ test('a command with a --config of its own gets what was typed', async () => {
   expect((await ended('--config', '3-w11')).stderr).toContain('3-w11 cannot be read');
 });
 
-test('our own fault ends with 255', async () => {
+test('exits with 255 after an internal error', async () => {
   thrown = new TypeError('x is undefined');
   const { code, stderr } = await ended();
   expect(code).toBe(255);
-  expect(stderr).toContain('a fault in hermes');
+  expect(stderr).toContain('a bug in hermes');
 });

@@ -1,6 +1,6 @@
 /**
- * Shared by all commands. `--json` prints the returned document and nothing else on stdout. Exit codes: 254 after a
- * `UserError`, 255 after any other error, else 0, 1 or 2 by the verdict.
+ * The base class of all commands. `--json` prints the returned document and nothing else on stdout. The exit code is 0,
+ * 1 or 2 by the verdict, 254 after a `UserError`, and 255 after any other error.
  */
 import { existsSync } from 'node:fs';
 import type { Interfaces } from '@oclif/core';
@@ -15,7 +15,7 @@ import { Command, Flags } from './oclif.ts';
 
 export { EXIT } from './ending.ts';
 
-/** Names of the config file; the first that exists is used. `config-file.ts` reads it. */
+/** The possible names of the config file, in order of precedence. */
 const CONFIG_FILES = ['ts', 'mts', 'js', 'mjs', 'json'].map((ending) => `hermes.config.${ending}`);
 
 const ABOUT_OUTPUT = ['json', 'quiet', 'verbose', 'no-color', 'config'];
@@ -29,42 +29,41 @@ export abstract class HermesCommand extends Command {
     quiet: Flags.boolean({
       char: 'q',
       helpGroup: 'GLOBAL',
-      description: 'The result alone, no progress.',
+      description: 'Print only the result, without progress.',
     }),
     verbose: Flags.boolean({
       char: 'v',
       helpGroup: 'GLOBAL',
-      description: 'Each step, and where an error comes from.',
+      description: 'Print more detail, and stack traces for errors.',
     }),
     'no-color': Flags.boolean({
       helpGroup: 'GLOBAL',
-      description: 'Plain text; so does NO_COLOR=1.',
+      description: 'Disable colours, as NO_COLOR=1 does.',
     }),
     config: Flags.string({
       helpGroup: 'GLOBAL',
-      description: 'File with the flags of the project (default: hermes.config.ts, .js or .json).',
+      description: 'Read default flags from this file (default: hermes.config.ts, .js or .json).',
     }),
   };
 
-  /** The flags that the config file added, for errors about flags that the user did not type. */
+  /** Lists the flags that the config file added, so that an error can explain a flag that the user did not type. */
   #added: string | undefined;
-  /** What is printed beside the result. */
-  protected told: 'little' | 'usual' | 'much' = 'usual';
+  protected told: 'quiet' | 'normal' | 'verbose' = 'normal';
 
-  /** Parses the flags that were typed, and those of the config file. */
+  /** Parses the command line together with the config file. */
   protected override async parse<F extends Named, B extends Named, A extends Named>(
     options?: Interfaces.Input<F, B, A>,
     argv = this.argv,
   ): Promise<Interfaces.ParserOutput<F, B, A>> {
     const parsed = await super.parse(options, await this.#withConfig(argv));
     const { quiet, verbose }: Named = parsed.flags;
-    this.told = quiet === true ? 'little' : verbose === true ? 'much' : 'usual';
-    if (this.told === 'much' && this.#added !== undefined) this.progress(this.#added);
+    this.told = quiet === true ? 'quiet' : verbose === true ? 'verbose' : 'normal';
+    if (this.told === 'verbose' && this.#added !== undefined) this.progress(this.#added);
     return parsed;
   }
 
   async #withConfig(argv: string[]): Promise<string[]> {
-    // `hermes explore` has a `--config` of its own.
+    // `hermes explore` defines its own `--config`.
     const ownFlags: object = this.ctor.flags ?? {};
     const at = 'config' in ownFlags ? -1 : argv.findIndex((word) => /^--config(=|$)/.test(word));
     const typed = at === -1 ? undefined : (/=(.*)/.exec(argv[at] ?? '')?.[1] ?? argv[at + 1]);
@@ -84,14 +83,14 @@ export abstract class HermesCommand extends Command {
     super.log(fold(pasteable(text), process.stdout.columns));
   }
 
-  /** Prints a remark on stderr: stdout has only the result. */
+  /** Prints a note on stderr, so that stdout carries only the result. */
   note(line: string): void {
     process.stderr.write(`${fold(pasteable(line), process.stderr.columns)}\n`);
   }
 
-  /** True: only the result is wanted. */
+  /** Whether progress is suppressed. */
   protected get silent(): boolean {
-    return this.told === 'little' || this.jsonEnabled();
+    return this.told === 'quiet' || this.jsonEnabled();
   }
 
   /** Prints progress on stderr, unless only the result is wanted. */
@@ -99,32 +98,32 @@ export abstract class HermesCommand extends Command {
     if (!this.silent) this.note(line);
   }
 
-  /** Sets the exit code of a verdict; the process ends once the output is flushed. */
+  /** Sets the exit code for a verdict. The process exits once its output is flushed. */
   exitWith(valid: boolean | 'unknown'): void {
     process.exitCode = valid === true ? EXIT.valid : valid === false ? EXIT.invalid : EXIT.unknown;
   }
 
-  /** Asks before `what` is done. Throws a `UserError` unless the user agrees. */
+  /** Asks for confirmation, and throws a `UserError` unless the user gives it. */
   async agree(what: string): Promise<void> {
     const { agreed } = await import('./agreed.ts');
-    const answer = this.jsonEnabled() ? undefined : await agreed(`${what}. Go on? [y/N] `);
-    if (answer === undefined) throw new UserError(`${what}.`, 'If that is what you want: --yes');
-    if (!answer) throw new UserError('nothing was done.');
+    const answer = this.jsonEnabled() ? undefined : await agreed(`${what}. Continue? [y/N] `);
+    if (answer === undefined) throw new UserError(`${what}.`, 'Pass --yes to confirm.');
+    if (!answer) throw new UserError('cancelled; nothing was changed.');
   }
 
-  /** Opens a page in the browser, or says why it cannot and where the page is. */
+  /** Opens a page in the browser, or prints the reason and the path if that fails. */
   async browse(file: string): Promise<void> {
     const { openPage } = await import('./open-page.ts');
     const failed = await openPage(file);
-    if (failed !== undefined) this.note(`${failed}: open the page yourself, ${file}`);
+    if (failed !== undefined) this.note(`${failed}; open ${file} manually`);
   }
 
-  /** Flags as they were typed, each with its value, quoted for a shell; `except`: names to leave out. */
+  /** Returns the flags as typed, quoted for a shell, without those named in `except`. */
   typed(raw: readonly ParsingToken[], except: readonly string[]): string[] {
     return raw.flatMap((token) => {
       if (token.type !== 'flag' || [...ABOUT_OUTPUT, ...except].includes(token.flag)) return [];
       const { flag, input } = token;
-      // For a flag without a value `input` is the flag itself.
+      // For a boolean flag, `input` is the flag itself.
       return [input.startsWith(`--`) ? input : `--${flag} ${shellWord(input)}`];
     });
   }
@@ -143,7 +142,9 @@ export abstract class HermesCommand extends Command {
 
   #wantsStack(): boolean {
     return (
-      process.env['DEBUG'] !== undefined || this.told === 'much' || this.argv.includes('--verbose')
+      process.env['DEBUG'] !== undefined ||
+      this.told === 'verbose' ||
+      this.argv.includes('--verbose')
     );
   }
 
@@ -152,12 +153,12 @@ export abstract class HermesCommand extends Command {
     return { ...ending, hint: [ending.hint, this.#added].filter(Boolean).join('\n') };
   }
 
-  /** Adds a hint to errors about input that have none: the flag that was probably meant, and the help. */
+  /** Adds a hint to usage errors that have none: the likely intended flag and the help command. */
   #withHelp(ending: Ending, error: { flags?: readonly string[] }): Ending {
     if (ending.code !== EXIT.user || ending.message === undefined || ending.hint !== undefined) {
       return ending;
     }
-    const flags: object | undefined = this.ctor.flags; // undefined for a command that declares none
+    const flags: object | undefined = this.ctor.flags; // It is undefined for a command without flags.
     const known = Object.keys({ ...this.ctor.baseFlags, ...flags, json: true });
     const typed = error.flags?.[0]?.replace(/^-+/, '');
     const help = `${this.config.bin} ${(this.id ?? '').replaceAll(':', ' ')} --help`;

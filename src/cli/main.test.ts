@@ -27,7 +27,7 @@ const config = {
     commandIDs.includes(id)
       ? ({ id, strict: id !== 'cluster:kill', args: ARGS[id] ?? {}, flags: FLAGS } as never)
       : undefined,
-  // As oclif has it, every command is a topic too.
+  // In oclif, every command is also a topic.
   findTopic: (id: string) =>
     ['cluster', ...commandIDs].includes(id) ? ({ name: id } as never) : undefined,
 } as unknown as Parameters<typeof refuseUnknown>[1];
@@ -54,9 +54,9 @@ test.each([
   'runs open 41',
   'help lease',
   '--json fuzz',
-])('%j is let through', (line) => expect(refusal(line)).toBeUndefined());
+])('accepts %j', (line) => expect(refusal(line)).toBeUndefined());
 
-describe('an unknown command is refused with a suggestion', () => {
+describe('rejects an unknown command with a suggestion', () => {
   test.each([
     ['fuz', '"fuz" is not a command.', 'Did you mean hermes fuzz? '],
     ['chekc a b', '"chekc" is not a command.', 'Did you mean hermes check? '],
@@ -76,18 +76,18 @@ describe('an unknown command is refused with a suggestion', () => {
   });
 });
 
-test('a name without its flag', () => {
+test('suggests --name for a stray positional argument', () => {
   const error = refusal('cluster down nope');
-  expect(error?.message).toBe('"hermes cluster down" takes no word "nope".');
+  expect(error?.message).toBe('"hermes cluster down" does not take the argument "nope".');
   expect(error?.hint).toContain('hermes cluster down --name nope\n');
 });
 
-test('the comment behind a pasted line is none of the words', () => {
+test('ignores a trailing comment on a pasted command', () => {
   expect(withoutComment(['fuzz', '--seed', '7', '#', 'a', 'run'])).toEqual(['fuzz', '--seed', '7']);
   expect(withoutComment(['repl', '#1'])).toEqual(['repl', '#1']);
 });
 
-test('it runs as a user whom the system does not know, as in many a container', () => {
+test('runs as a user without a passwd entry, as in many containers', () => {
   const nobody = `import os from 'node:os';
     import { syncBuiltinESMExports } from 'node:module';
     os.userInfo = () => { throw new Error('no such user'); };

@@ -1,6 +1,6 @@
 /**
- * Runs the command line, and ends with one of the exit codes of `ending.ts`. The start script calls it with the built
- * commands, `bin/dev.js` with the sources.
+ * The entry point of the command line. The launcher calls it with the built commands, and `bin/dev.js` with the
+ * sources.
  */
 import { fold } from '../base/fold.ts';
 import { pasteable, startedAs } from '../base/pasteable.ts';
@@ -10,13 +10,13 @@ import { didYouMean } from '../base/nearest.ts';
 import { programOf } from './program.ts';
 import { type Command, Config, type Interfaces, flush, run } from './oclif.ts';
 
-/** Runs `process.argv`. An error ends the process; else it ends by itself when there is nothing left to do. */
+/** Runs `process.argv`. An error exits the process; otherwise it exits when the event loop is empty. */
 export async function main(load: Interfaces.LoadOptions): Promise<void> {
   process.on('uncaughtException', fail);
   process.on('unhandledRejection', fail);
   guardOutput();
-  // Without this variable oclif asks the system for the user's shell, and throws in containers that have no entry for
-  // the user.
+  // Without this variable, oclif looks up the user's shell and throws in containers that have no passwd entry for the
+  // user.
   process.env['SHELL'] ??= '/bin/sh';
   try {
     const argv = withoutColor(withoutComment(process.argv.slice(2)));
@@ -31,13 +31,13 @@ export async function main(load: Interfaces.LoadOptions): Promise<void> {
   }
 }
 
-/** The shell of macOS passes on the comment after a pasted command, word by word. */
+/** Drops a trailing comment, which interactive zsh passes on as arguments. */
 export function withoutComment(argv: readonly string[]): string[] {
   const begin = argv.indexOf('#');
   return begin === -1 ? [...argv] : argv.slice(0, begin);
 }
 
-/** `--no-color` may stand anywhere. It sets `NO_COLOR`, which child processes see too. */
+/** Accepts `--no-color` in any position and turns it into `NO_COLOR`, which child processes inherit. */
 function withoutColor(argv: string[]): string[] {
   const at = argv.indexOf('--no-color');
   const rest = argv.indexOf('--');
@@ -46,7 +46,7 @@ function withoutColor(argv: string[]): string[] {
   return argv.toSpliced(at, 1);
 }
 
-/** Throws a `UserError` with a suggestion if the words before the first flag name no command. */
+/** Throws a `UserError` with a suggestion if the arguments before the first flag are not a command. */
 export function refuseUnknown(argv: readonly string[], config: Known): void {
   const end = argv.findIndex((word) => word.startsWith('-'));
   const words = end === -1 ? [...argv] : argv.slice(0, end);
@@ -55,7 +55,7 @@ export function refuseUnknown(argv: readonly string[], config: Known): void {
     const id = words.slice(0, n).join(':');
     const command = config.findCommand(id);
     if (command === undefined) continue;
-    // After a command like `hermes runs`, which has commands below it, only their names may follow.
+    // A command with subcommands, such as `hermes runs`, may be followed only by one of their names.
     const isGroup = config.commandIDs.some((other) => other.startsWith(`${id}:`));
     if (!isGroup || n === words.length) return refuseExtra(command, words.slice(n), config.bin);
   }
@@ -71,20 +71,21 @@ export function refuseUnknown(argv: readonly string[], config: Known): void {
   );
 }
 
-/** For a word after a command that takes only flags: most often it is a name that belongs to a flag. */
+/** Rejects a positional argument to a command that takes none. It is usually meant for `--name`. */
 function refuseExtra(command: Command.Loadable, extra: string[], bin: string): void {
   const [word] = extra;
   if (word === undefined || command.strict === false || Object.keys(command.args).length > 0)
     return;
   const typed = `${bin} ${command.id.replaceAll(':', ' ')}`;
   const named =
-    command.flags['name'] === undefined
-      ? ''
-      : `Its name goes into a flag: ${typed} --name ${word}\n`;
-  throw new UserError(`"${typed}" takes no word "${word}".`, `${named}All flags: ${typed} --help`);
+    command.flags['name'] === undefined ? '' : `Pass the name as a flag: ${typed} --name ${word}\n`;
+  throw new UserError(
+    `"${typed}" does not take the argument "${word}".`,
+    `${named}All flags: ${typed} --help`,
+  );
 }
 
-/** The part of oclif's config that is needed to look up commands. */
+/** The subset of oclif's config that is needed to look up commands. */
 type Known = Pick<Interfaces.Config, 'findCommand' | 'findTopic' | 'commandIDs' | 'bin'>;
 
 function fail(error: unknown): never {
@@ -95,8 +96,8 @@ function fail(error: unknown): never {
 }
 
 /**
- * If the reader of stdout goes away (`hermes … | head`), the program ends without an error, with the code of a verdict
- * that was already reached. oclif would ignore it and wait for ever. Progress on stderr that nobody reads is dropped.
+ * Exits quietly if the reader of stdout closes the pipe (`hermes … | head`), keeping the code of any verdict already
+ * reached. oclif would ignore the error and hang. Progress on a closed stderr is dropped.
  */
 function guardOutput(): void {
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {

@@ -7,7 +7,7 @@ import { writeNewFile } from './new-file.ts';
 
 const dir = testFolder();
 
-test('a new workload runs as it stands, and every operation of it can be judged', async () => {
+test('a generated workload runs unchanged, and all its operations can be checked', async () => {
   const { file, uses } = await writeNewFile('workload', join(dir, 'tests/bank'));
   expect(file).toBe(join(dir, 'tests/bank.ts'));
   expect(uses).toEqual([`hermes fuzz --workload ${file}`]);
@@ -19,7 +19,7 @@ test('a new workload runs as it stands, and every operation of it can be judged'
   expect(verdict).toMatchObject({ valid: true });
 });
 
-test('a new target is a system that runs as it stands', async () => {
+test('a generated target runs unchanged', async () => {
   const { file } = await writeNewFile('target', join(dir, 'store'));
   expect(readFileSync(file, 'utf8')).toContain(
     "import type { NodeInfo, Responses, Target } from 'hermes';",
@@ -31,10 +31,10 @@ test('a new target is a system that runs as it stands', async () => {
   expect(verdict).toMatchObject({ valid: true });
 });
 
-test('no file is written over, and what is unknown is refused', async () => {
+test('rejects an existing file and an unknown kind', async () => {
   const name = join(dir, 'mine.ts');
   await writeNewFile('workload', name);
-  await expect(writeNewFile('workload', name)).rejects.toThrow('is there already');
+  await expect(writeNewFile('workload', name)).rejects.toThrow('already exists');
   await expect(writeNewFile('worklod', name)).rejects.toMatchObject({
     hint: expect.stringContaining('Did you mean workload? '),
   });

@@ -1,4 +1,4 @@
-/** Makes new files from the templates in `examples/new/`, under the name that the user gives. */
+/** Creates files from the templates in `examples/new/`. */
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { didYouMean } from '../base/nearest.ts';
@@ -6,7 +6,7 @@ import { shellWord } from '../base/shell-word.ts';
 import { UserError } from '../base/user-error.ts';
 import { packageRoot } from '../harness/runner/build-info.ts';
 
-/** The kinds of files that can be made: `workload`, `target`. */
+/** Lists the available templates, such as `workload` and `target`. */
 export async function kindsOfFile(): Promise<string[]> {
   const names = await readdir(join(await packageRoot(), 'examples/new'));
   return names.map((name) => basename(name, '.ts'));
@@ -14,17 +14,17 @@ export async function kindsOfFile(): Promise<string[]> {
 
 export interface NewFile {
   readonly file: string;
-  /** Commands to paste that use it, from the head of the file. */
+  /** The example commands from the file's header comment. */
   readonly uses: readonly string[];
 }
 
-/** Writes the file, but never over an existing one. `name`: a path, with or without its extension. */
+/** Writes the file unless it already exists. `name` is a path, with or without its extension. */
 export async function writeNewFile(kind: string, name: string): Promise<NewFile> {
   const kinds = await kindsOfFile();
   if (!kinds.includes(kind))
     throw new UserError(
-      `hermes new makes no "${kind}".`,
-      `${didYouMean(kind, kinds)}It makes: ${kinds.join(', ')}.`,
+      `hermes new has no template "${kind}".`,
+      `${didYouMean(kind, kinds)}Available templates: ${kinds.join(', ')}.`,
     );
   const path = name.replace(/\.[cm]?[jt]s$/, '');
   const file = `${path}.ts`;
@@ -35,16 +35,13 @@ export async function writeNewFile(kind: string, name: string): Promise<NewFile>
       shellWord(file.startsWith('/') || file.startsWith('.') ? file : `./${file}`),
     )
     .replaceAll('NAME', basename(path))
-    .replace("'../api.ts'", "'hermes'");
+    .replace("'../../src/api.ts'", "'hermes'");
   await mkdir(dirname(file), { recursive: true });
   try {
     await writeFile(file, text, { flag: 'wx' });
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
-    throw new UserError(
-      `${file} is there already.`,
-      `Choose another name: hermes new ${kind} mine`,
-    );
+    throw new UserError(`${file} already exists.`, `Choose another name: hermes new ${kind} mine`);
   }
   const uses = Array.from(text.matchAll(/^ \* +(hermes .+)$/gm), ([, line]) => line ?? '');
   return { file, uses };

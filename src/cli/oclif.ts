@@ -1,7 +1,6 @@
 /**
- * Everything that the program uses of oclif. The build replaces this file, and the hundred and more that it imports, by
- * a single one (`scripts/bundle.js`): every start waits for each file that it reads. oclif's own index would load half as
- * much again.
+ * Re-exports the parts of oclif that hermes uses. To speed up startup, the build replaces this file and its more than
+ * one hundred imports with a single bundle (`scripts/bundle.js`). oclif's own index would load 50 % more.
  */
 import type { InferredFlags } from '@oclif/core/interfaces';
 
@@ -14,6 +13,6 @@ export { CommandHelp, Help, loadHelpClass } from '@oclif/core/help';
 export type * as Interfaces from '@oclif/core/interfaces';
 export { run } from '@oclif/core/run';
 
-/** Values of flags as oclif parses them. Those in `Always` have a default; the others may be left out. */
+/** The parsed values of flags. Those in `Always` have a default, and the others are optional. */
 export type Parsed<F, Always extends keyof InferredFlags<F>> = Partial<InferredFlags<F>> &
   Pick<InferredFlags<F>, Always>;

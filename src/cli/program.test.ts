@@ -2,11 +2,11 @@ import { describe, expect, test } from 'vitest';
 import { programOf } from './program.ts';
 
 const PATH = { PATH: '/usr/bin:/usr/local/bin' };
-/** Yarn 4 says no more than this. */
+/** Yarn 4 sets only this variable. */
 const YARN = { ...PATH, npm_config_user_agent: 'yarn/4.0.0 npm/? node/?' };
 const PNPM = 'node_modules/.pnpm/hermes@0.1.0/node_modules/hermes/bin/run.js';
 
-describe('lines to paste begin as the program was started', () => {
+describe('printed commands use the launcher that started the program', () => {
   test.each([
     ['/usr/local/bin/hermes', PATH, 'hermes'],
     ['/home/me/app/node_modules/.bin/hermes', PATH, 'node_modules/.bin/hermes'],

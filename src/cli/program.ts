@@ -1,13 +1,13 @@
-/** The command that started the program, for commands that can be pasted. */
+/** Detects how hermes was started, so that printed commands can be pasted. */
 import { basename, delimiter, dirname, relative } from 'node:path';
 import { shellWord } from '../base/shell-word.ts';
 
-/** How each package manager runs a program of the project. */
+/** The command with which each package manager runs a project's executables. */
 const RUNNERS = { pnpm: 'pnpm exec', yarn: 'yarn', bun: 'bunx' } as const;
-/** The start script of the installed package; pnpm's `hermes` is a shell script that names it. */
+/** Matches the launcher of the installed package. pnpm's `hermes` is a shell script that calls it. */
 const INSTALLED = /[\\/]node_modules[\\/]hermes[\\/]bin[\\/]run\.js$/;
 
-/** How the user started Hermes, by the path that Node got: `npx hermes`, `hermes` or `node …/run.js`. */
+/** Returns `npx hermes`, `hermes` or `node …/run.js`, depending on the script path and the environment. */
 export function programOf(script: string, env: NodeJS.ProcessEnv, cwd: string): string {
   const installed = INSTALLED.test(script);
   const name = installed ? 'hermes' : basename(script).replace(/\.cmd$/, '');

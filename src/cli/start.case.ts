@@ -1,4 +1,4 @@
-/** Hermes as a process of its own, as people run it. */
+/** Starts hermes as a separate process. */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
@@ -10,7 +10,7 @@ export interface Ended {
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
-/** `env`: variables beside those of this process; `script`: `bin/run.js` for the build. */
+/** `env` adds to this process's environment. Pass `bin/run.js` as `script` to run the build. */
 export function start(
   argv: readonly string[],
   env: Readonly<Record<string, string>> = {},

@@ -1,4 +1,4 @@
-/** Whatever word of the field a run or a check prints, `hermes help` knows it. */
+/** `hermes help` explains every technical term that a run or a check prints. */
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
@@ -11,7 +11,7 @@ import { parseHistory } from '../history/read.ts';
 import { hermes } from '../kv/protocols/hermes/hermes.ts';
 import { reportText } from '../report/check-report.ts';
 import { checkArgument } from '../checkers/analyze/check-argument.ts';
-import { runText } from '../report/run-text.ts';
+import { formatRun } from '../report/run-text.ts';
 import { verdictText } from '../report/verdict-text.ts';
 import { fuzzRun } from '../harness/runner/fuzz-run.ts';
 import type { PlanRequest } from '../harness/plan/plan-request.ts';
@@ -20,7 +20,7 @@ import { plainView } from './fuzz/plain-view.ts';
 
 const store = testFolder();
 
-/** Words that everybody knows. A new word of output goes into the table of words, or here if it needs no help. */
+/** Ordinary words. A new word in the output belongs in the glossary, or here if it needs no explanation. */
 const PLAIN = new Set(
   `
   acknowledged after failed client told happen happened agrees all already an and anomalies answer any apart appended are at
@@ -37,13 +37,13 @@ const PLAIN = new Set(
     .split(/\s+/),
 );
 
-/** `hermes bugs` explains them. */
+/** `hermes bugs` explains these names. */
 const BUGS = new Set(hermes.bugs.map(({ name }) => name));
 
-/** Words that stand in a text, without lines to paste, files, and names that somebody gave. */
+/** Returns the unexplained words of a text, ignoring commands, paths and user-chosen names. */
 function unexplained(text: string): string[] {
   const prose = text
-    .replaceAll(/^ +(again|smaller|words|files?|errors|see it fail) .*(\n {10,}.*)*/gm, '')
+    .replaceAll(/^ +(repeat|shrink|help|files?|report|errors|try next) .*(\n {10,}.*)*/gm, '')
     .replaceAll(/\b([nkT]\d+|[a-z])\b/g, '');
   const words = new Set(prose.match(/[A-Za-z][A-Za-z0-9]*(?:[-’'][A-Za-z0-9]+)*/g));
   return [...words].filter(
@@ -54,7 +54,7 @@ function unexplained(text: string): string[] {
   );
 }
 
-/** Everything that `hermes fuzz` prints of a simulated run. */
+/** Returns the output of `hermes fuzz --verbose` for a simulated run. */
 async function fuzzed(request: PlanRequest): Promise<string> {
   const setup = await prepareTest({
     runtime: 'sim',
@@ -76,7 +76,7 @@ async function fuzzed(request: PlanRequest): Promise<string> {
   } as const;
   const result = await fuzzRun(setup, 3, options, view);
   view.close();
-  return [...lines, runText(result, true)].join('\n');
+  return [...lines, formatRun(result, { verbose: true })].join('\n');
 }
 
 test.each<PlanRequest>([
@@ -89,12 +89,12 @@ test.each<PlanRequest>([
   { workload: 'session' },
   { workload: 'mutex' },
   { workload: 'unique-ids' },
-])('of a run with %o', async (request) => {
+])('explains the terms of a run with %o', async (request) => {
   const words = unexplained(await fuzzed(request));
   expect(words).toEqual([]);
 });
 
-test('of a check', async () => {
+test('explains the terms of a check', async () => {
   const examples = fileURLToPath(new URL('../../histories/examples/', import.meta.url));
   for (const name of ['read-while-invalid', 'valid', 'reject-overtaken']) {
     const options = { store, model: undefined, request: {}, limits: LIMITS };
@@ -105,7 +105,7 @@ test('of a check', async () => {
 
 const LIMITS = { timeLimitS: undefined, memoryMb: undefined };
 
-test('of transactions', () => {
+test('explains the terms of a transactional anomaly', () => {
   const event = (process: number, type: string, value: unknown): string =>
     JSON.stringify({ process, type, f: 'txn', value });
   const text = [

@@ -29,6 +29,8 @@ export interface Subject {
   readonly trustedClient?: boolean;
   /** Whether to reject a workload that needs an unsupported operation, instead of omitting that operation. */
   readonly strictWorkloads?: boolean;
+  /** Whether each key is replicated on its own, so that the final write says nothing about the other keys. */
+  readonly independentKeys?: boolean;
   readonly simulator?: Simulator;
   createTarget(plan: Plan, run: RunContext): Target;
   /** Locates the server's executable for a runtime. */

@@ -11,7 +11,7 @@ function warnings(runtime: string, ...bugs: string[]): string[] {
   return listWarnings({ ...PLAN, runtime, bugs } as unknown as Plan, subject);
 }
 
-test('a planted bug that real replicas cannot be observed is named, with the way to see it', () => {
+test('warns of an injected bug that real replicas cannot expose', () => {
   expect(warnings('netns', 'read-while-invalid', 'epoch-not-checked')).toEqual([
     expect.stringMatching(
       /^epoch-not-checked cannot be observed on real replicas: .*hermes explore .*M4$/,

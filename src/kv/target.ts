@@ -29,6 +29,7 @@ export default {
       volatile: true,
       trustedClient: true,
       strictWorkloads: true,
+      independentKeys: true,
       simulator: { capabilities: simCapabilities(protocol), drawConditions, open: openSimulated },
       createTarget,
       findBug: (name) => bugNamed(protocol, name),

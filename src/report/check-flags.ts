@@ -1,4 +1,4 @@
-/** Reads the flags of `hermes check`. */
+/** Parses the flags of `hermes check`. */
 import type { Value } from '../base/operation.ts';
 import { didYouMean } from '../base/nearest.ts';
 import { UserError } from '../base/user-error.ts';
@@ -18,7 +18,7 @@ import { COLUMNS } from './text.ts';
 
 type Request = CheckJob['request'];
 
-/** The flags that say how a history is judged, as they were typed. */
+/** The flags that determine how a history is checked. */
 export interface JudgingFlags extends Partial<Readonly<Record<KeyAssumption, boolean>>> {
   readonly model?: string | undefined;
   readonly checker?: readonly string[] | undefined;
@@ -32,7 +32,7 @@ export interface JudgingFlags extends Partial<Readonly<Record<KeyAssumption, boo
   readonly 'timed-out'?: CheckJob['timedOut'];
 }
 
-/** What they say of a job. Throws a `UserError`. */
+/** Converts the flags to a check job. Throws a `UserError` for an invalid value. */
 export function judgedBy(flags: JudgingFlags): Omit<CheckJob, 'path'> {
   const initials = initialValues(flags.init);
   const initial = initials === undefined ? initialValue(flags.init) : undefined;
@@ -57,13 +57,13 @@ export function judgedBy(flags: JudgingFlags): Omit<CheckJob, 'path'> {
   };
 }
 
-/** The algorithm with this name, which may be Knossos' name for it. */
+/** Resolves an algorithm name, including Knossos's aliases. */
 export function algorithmNamed(name: Algorithm | 'linear' | 'competition'): Algorithm {
   if (name === 'linear') return 'frontier';
   return name === 'competition' ? 'auto' : name;
 }
 
-/** The value of `--init`, as in a history; a text that is no JSON is a string. Throws a `UserError`. */
+/** Parses `--init` as JSON, or else as a string. Throws a `UserError` if a history cannot hold the value. */
 export function initialValue(text: string | undefined): Value | undefined {
   if (text === undefined) return undefined;
   let value: unknown = text;
@@ -74,12 +74,12 @@ export function initialValue(text: string | undefined): Value | undefined {
   }
   if (isValue(value)) return value;
   throw new UserError(
-    `--init ${text} is no value of a history.`,
-    'Write a number, a string, null or a list of these, or {"KEY": VALUE, …}.',
+    `Invalid --init "${text}": a history cannot contain this value.`,
+    'Expected a number, a string, null, a list of these, or {"KEY": VALUE, …}.',
   );
 }
 
-/** Initial values by key, from a JSON object. Undefined: the text is one value for all keys, or missing. */
+/** Parses per-key initial values from a JSON object. Returns undefined for any other text. */
 export function initialValues(text: string | undefined): Initials | undefined {
   let values: unknown;
   try {
@@ -93,13 +93,13 @@ export function initialValues(text: string | undefined): Initials | undefined {
     : undefined;
 }
 
-/** Names that elle-cli and Knossos have for models of ours, without hyphens. */
+/** The elle-cli and Knossos names of our models, without hyphens. */
 const OTHERS: ReadonlyMap<string, string> = new Map([
   ['fifoqueue', 'queue'],
   ['comments', 'set'],
 ]);
 
-/** Our name of a model or check that is spelled as others do: `knossos-cas-register`, `CASRegister`. */
+/** Normalizes another tool's spelling of a model or checker, such as `knossos-cas-register` or `CASRegister`. */
 function ourName(typed: string): string {
   const bare = (name: string): string => name.toLowerCase().replaceAll(/[-_]/g, '');
   const meant = bare(typed.replace(/^(?::|elle-|knossos-|jepsen-)/, ''));
@@ -107,7 +107,7 @@ function ourName(typed: string): string {
   return OTHERS.get(meant) ?? ours.find((name) => bare(name) === meant) ?? typed;
 }
 
-/** The flags `--model` and `--checker`: elle-cli calls checks models, too. */
+/** Resolves `--model` and `--checker` together, because elle-cli also calls checkers models. */
 export function modelAndCheckers(
   typed: string | undefined,
   checkers: readonly string[] | undefined,
@@ -118,7 +118,7 @@ export function modelAndCheckers(
   return { model, checkers };
 }
 
-/** Users' files among the names of checks. */
+/** Returns the `--checker` arguments that are paths. */
 export function checkerFiles(texts: readonly string[] = []): readonly string[] {
   return allNames(texts).filter(isPath);
 }
@@ -127,16 +127,19 @@ function allNames(texts: readonly string[]): string[] {
   return texts.flatMap((text) => text.split(',')).filter((name) => name !== '');
 }
 
-/** The names of checks in the texts, separated by commas. Throws a `UserError` for an unknown one. */
+/** Parses comma-separated checker names. Throws a `UserError` for an unknown one. */
 export function checkerNames(texts: readonly string[] | undefined): readonly string[] | undefined {
   if (texts === undefined) return undefined;
   const names = allNames(texts).filter((name) => !isPath(name));
   const odd = names.find((name) => !CHECKER_NAMES.includes(name));
   if (odd === undefined) return names;
-  throw new UserError(`there is no checker "${odd}".`, choice(odd, CHECKER_NAMES));
+  throw new UserError(`unknown checker "${odd}".`, choice(odd, CHECKER_NAMES));
 }
 
-/** Names of consistency models, separated by commas, also as SQL and Clojure spell them. Throws a `UserError` for one without a rule. */
+/**
+ * Parses comma-separated consistency models, accepting SQL and Clojure spellings. Throws a `UserError` for an
+ * unsupported one.
+ */
 export function consistencyModels(texts: readonly string[] = []): readonly string[] | undefined {
   const names = allNames(texts).map((typed) => {
     const bare = typed.trim().replace(/^:/, '').replaceAll(/[ _]/g, '-').toLowerCase();
@@ -148,14 +151,14 @@ export function consistencyModels(texts: readonly string[] = []): readonly strin
   throw new UserError(refusal(odd) ?? '', choice(odd, CONSISTENCY_MODELS));
 }
 
-/** A hint: what was probably meant, and all names. */
+/** Builds a hint with the likely intended name and all valid names. */
 function choice(typed: string, known: readonly string[]): string {
   return wrap(`${didYouMean(typed, known)}Choose from ${known.join(', ')}.`, COLUMNS - 2).join(
     '\n',
   );
 }
 
-/** The assumptions whose flags were given; undefined: none. */
+/** Returns the key assumptions whose flags were given, if any. */
 export function keyAssumptions(
   flags: Partial<Readonly<Record<KeyAssumption, boolean>>>,
 ): readonly KeyAssumption[] | undefined {

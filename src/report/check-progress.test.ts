@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { checkProgress } from './check-progress.ts';
 
-test('a line now and then: what was read, then keys, and how long the rest of each takes', () => {
+test('periodically reports reading and checking progress with the time remaining', () => {
   const lines: string[] = [];
   let clock = 0;
   const progress = checkProgress(

@@ -1,19 +1,19 @@
-/** Progress of the check of a large history: a line now and then. */
+/** Prints occasional progress lines while a large history is checked. */
 import { count } from '../base/figures.ts';
 import { leftText, msLeft } from '../base/time-left.ts';
 import type { CheckProgress } from '../checkers/linearizable.ts';
 
-/** Time to the first line, and at least between lines. */
+/** The minimum time before the first line and between lines. */
 const EVERY_MS = 2000;
-/** Later the time between lines is this share of the time so far, so that half an hour fills one screen. */
+/** Later, the interval is this fraction of the elapsed time, so that half an hour of progress fits on one screen. */
 const SHARE = 0.2;
 
-/** Returns a function that takes the progress, which comes many times a second. */
+/** Returns a progress callback that may be called many times per second. */
 export function checkProgress(
   tell: (line: string) => void,
   now: () => number = () => performance.now(),
 ): (progress: CheckProgress) => void {
-  /** When the step at hand began: a reading of the file, or judging. */
+  /** The start of the current stage, which is either a pass over the file or the check. */
   let began = now();
   let [told, heard] = [began, began];
   let wasRead = 0;
@@ -26,7 +26,7 @@ export function checkProgress(
     told = at;
     const far = isReading
       ? `read ${Math.floor(100 * read)} %`
-      : `judged ${count(done)} of ${count(of)} keys`;
+      : `checked ${count(done)} of ${count(of)} keys`;
     const left = leftText(msLeft(read ?? done / of, 1, at - began));
     tell(left === undefined ? far : `${far}, ${left}`);
   };

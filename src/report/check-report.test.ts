@@ -68,13 +68,13 @@ beforeAll(async () => {
 });
 
 describe('a history file', () => {
-  test('with a model that lacks its operations is a wrong call', async () => {
+  test('is rejected with a model that lacks its operations', async () => {
     await expect(checkArgument(file('GOOD.jsonl'), options({ model: 'queue' }))).rejects.toThrow(
       /--model queue.*no operation "write"/,
     );
   });
 
-  test('that is invalid: document, evidence, text', async () => {
+  test('that is invalid yields a document, evidence and text', async () => {
     const report = await checkArgument(file('STALE.jsonl'), options());
     expect(documents([report])).toMatchObject({
       file: file('STALE.jsonl'),
@@ -93,7 +93,7 @@ describe('a history file', () => {
     expect(text).toContain(`file         ${file('STALE.jsonl')}`);
   });
 
-  test('several are one document, the worst verdict on top', async () => {
+  test('is combined with others into one document with the worst verdict', async () => {
     const good = await checkArgument(file('GOOD.jsonl'), options());
     const torn = await checkArgument(file('TORN.jsonl'), options());
     const stale = await checkArgument(file('STALE.jsonl'), options());
@@ -106,7 +106,7 @@ describe('a history file', () => {
     expect(documents([good, torn])).toMatchObject({ valid: true });
   });
 
-  test('that takes too long is unknown, with how far the search came', async () => {
+  test("that exceeds the time limit is unknown, with the search's progress", async () => {
     const slow = options({
       request: { algorithm: 'wgl', limits: { steps: Number.MAX_SAFE_INTEGER } },
       limits: { timeLimitS: 10, memoryMb: undefined },
@@ -120,14 +120,14 @@ describe('a history file', () => {
     );
   });
 
-  test('that takes too many steps is unknown, with the flag that allows more', async () => {
+  test('that exceeds the step limit is unknown, with the flag that raises it', async () => {
     const few = options({ request: { algorithm: 'wgl', limits: { steps: 50 } } });
     const { document, tryLine } = await checkArgument(file('WIDE.jsonl'), few);
     expect(document).toMatchObject({ valid: 'unknown', reason: 'budget' });
     expect(tryLine).toBe(`hermes check ${file('WIDE.jsonl')} --steps 500`);
   });
 
-  test('that needs more memory than it may have is unknown', async () => {
+  test('that exceeds the memory limit is unknown', async () => {
     const tight = options({
       request: { algorithm: 'wgl', limits: { steps: Number.MAX_SAFE_INTEGER, bytes: 1e12 } },
       limits: { timeLimitS: 60, memoryMb: 24 },
@@ -137,7 +137,7 @@ describe('a history file', () => {
     expect(document).toMatchObject({ valid: 'unknown', reason: 'memory' });
   });
 
-  test('may be judged by a model from a file; what fits no model is said', async () => {
+  test('can be checked with a model from a file, and reports operations that fit no model', async () => {
     const mine = await checkArgument(file('STALE.jsonl'), options({ model: file('model.ts') }));
     expect(mine.document).toMatchObject({ valid: true, checker: 'frontier 1 key, widest 1' });
     await expect(checkArgument(file('odd.jsonl'), options())).rejects.toThrow(
@@ -150,7 +150,7 @@ describe('a history file', () => {
 });
 
 describe('a checker from a file', () => {
-  test('judges beside the built-in ones, or alone; one that throws decides nothing', async () => {
+  test('runs with or without the built-in checkers, and gives unknown if it throws', async () => {
     const judge = (name: string, body: string) =>
       writeFile(
         file(name),
@@ -171,7 +171,7 @@ describe('a checker from a file', () => {
     expect(await check([file('strict.ts')], [])).toMatchObject({ valid: false, checker: 'mine' });
     const own = options({ ownCheckers: [file('strict.ts')], request: { checkers: [] } });
     const { document } = await checkArgument(file('odd.jsonl'), own);
-    expect(document).toMatchObject({ valid: false, checker: 'mine' }); // no model knows "dance"
+    expect(document).toMatchObject({ valid: false, checker: 'mine' }); // No model has a "dance" operation.
     expect(await check([file('broken.ts')], ['linearizable'])).toMatchObject({
       valid: 'unknown',
       why: 'The checker mine failed: oh.',
@@ -179,7 +179,7 @@ describe('a checker from a file', () => {
   });
 });
 
-test('a history of another tool: keys out of the values, nil reads that say nothing, both noted', async () => {
+test("notes independent keys and ignored nil reads in another tool's history", async () => {
   const op = (process: number, type: string, f: string, value: string) =>
     `{:process ${process}, :type :${type}, :f :${f}, :value [9 ${value}]}`;
   await writeFile(
@@ -203,7 +203,7 @@ test('a history of another tool: keys out of the values, nil reads that say noth
   expect((await checkArgument(file('keyed.edn'), strict)).document.valid).toBe(false);
 });
 
-test('one worker checks file after file, and is replaced where one breaks', async () => {
+test('reuses one worker for successive files, and replaces it after a failure', async () => {
   const tight = options({
     request: { algorithm: 'wgl', limits: { steps: Number.MAX_SAFE_INTEGER, bytes: 1e12 } },
     limits: { timeLimitS: 60, memoryMb: 24 },
@@ -222,7 +222,7 @@ test('one worker checks file after file, and is replaced where one breaks', asyn
 });
 
 describe('flags', () => {
-  test('files among the checkers, algorithms by the names of Knossos', () => {
+  test("accepts checker files and Knossos's algorithm names", () => {
     expect(checkerFiles(['linearizable,./mine.ts', 'b.js'])).toEqual(['./mine.ts', 'b.js']);
     expect(checkerNames(['linearizable,./mine.ts'])).toEqual(['linearizable']);
     expect(['linear', 'competition', 'wgl'].map((n) => algorithmNamed(n as 'wgl'))).toEqual([
@@ -232,16 +232,16 @@ describe('flags', () => {
     ]);
   });
 
-  test('of memory', () => {
+  test('parses --memory', () => {
     expect([memoryMb('8g'), memoryMb('512m'), memoryMb('64'), memoryMb('1GB')]).toEqual([
       8192, 512, 64, 1024,
     ]);
     expect(memoryMb(undefined)).toBeGreaterThan(16);
-    expect(() => memoryMb('much')).toThrow('no amount of memory');
-    expect(() => memoryMb('2m')).toThrow('no amount of memory');
+    expect(() => memoryMb('much')).toThrow('expected a size of at least 16m');
+    expect(() => memoryMb('2m')).toThrow('expected a size of at least 16m');
   });
 
-  test('of the initial value', () => {
+  test('parses --init', () => {
     expect([
       initialValue('5'),
       initialValue('null'),
@@ -249,10 +249,10 @@ describe('flags', () => {
       initialValue('[1]'),
     ]).toEqual([5, null, 'abc', [1]]);
     expect(initialValue(undefined)).toBeUndefined();
-    expect(() => initialValue('true')).toThrow('no value of a history');
+    expect(() => initialValue('true')).toThrow('a history cannot contain this value');
   });
 
-  test('of consistency models: what has no rule is refused, with what was meant', () => {
+  test('rejects an unsupported consistency model with a suggestion', () => {
     expect(consistencyModels(['PL-2,snapshot-isolation', 'PSI'])).toHaveLength(3);
     expect(consistencyModels(['READ COMMITTED, :strong-pl-2'])).toEqual([
       'read-committed',
@@ -271,20 +271,20 @@ describe('flags', () => {
     expect(hint('linearizable')).toContain('Choose from');
   });
 
-  test('of the order of versions', () => {
+  test('parses the key order assumptions', () => {
     const none = { 'wfr-keys': false, 'sequential-keys': false, 'linearizable-keys': false };
     expect(keyAssumptions(none)).toBeUndefined();
     expect(keyAssumptions({ ...none, 'wfr-keys': true })).toEqual(['wfr-keys']);
   });
 
-  test('of checkers', () => {
+  test('parses --checker', () => {
     expect(checkerNames(['linearizable,divergent'])).toEqual(['linearizable', 'divergent']);
     expect(checkerNames(undefined)).toBeUndefined();
-    expect(() => checkerNames(['mine'])).toThrow('there is no checker "mine"');
+    expect(() => checkerNames(['mine'])).toThrow('unknown checker "mine"');
   });
 });
 
-test('many histories are checked on all cores, and come in the order given; one that is none costs the others nothing', async () => {
+test('checks many histories in parallel and in order, despite an unreadable one', async () => {
   const all = async (names: readonly string[]) => {
     const found = [];
     for await (const report of checkArguments(names.map(file), options())) found.push(report);
@@ -316,7 +316,7 @@ test('many histories are checked on all cores, and come in the order given; one 
   expect(tally(found)).toBe('6 histories: 3 valid, 2 invalid, 1 not read');
 });
 
-test('of several files with one name the folder tells which is meant', async () => {
+test('distinguishes files with the same name by their directory', async () => {
   const paths = ['one', 'two'].map((folder) => file(join(folder, 'history.edn')));
   for (const path of paths) {
     await mkdir(dirname(path), { recursive: true });
@@ -329,7 +329,7 @@ test('of several files with one name the folder tells which is meant', async () 
     expect(said[i]).toContain(`${path}, line 1: an "ok" for process 0`);
 });
 
-test('the lines to paste hold the flags that were typed, a raised limit once', async () => {
+test('suggested commands keep the typed flags and list a raised limit once', async () => {
   const request = { limits: { steps: 50 }, algorithm: 'wgl' } as const;
   const typed = ['--algorithm wgl', '--steps 50'];
   const { again, tryLine } = await checkArgument(file('WIDE.jsonl'), options({ request, typed }));
@@ -337,7 +337,7 @@ test('the lines to paste hold the flags that were typed, a raised limit once', a
   expect(tryLine).toBe(`hermes check ${file('WIDE.jsonl')} --algorithm wgl --steps 500`);
 });
 
-test('what a flag decided, or nothing but habit, is told', async () => {
+test('notes the choices that a flag or a default made', async () => {
   const notes = async (name: string, request: CheckOptions['request']) =>
     (await checkArgument(file(name), options({ request }))).document.notes.join('; ');
   expect(await notes('PHANTOM.jsonl', {})).toContain('initial value: absent');
@@ -347,7 +347,7 @@ test('what a flag decided, or nothing but habit, is told', async () => {
   expect(asked).toMatch(/nil-read: unset .*failed-cas: observed/);
 });
 
-test('models of transactions asked of a history without any are refused, not passed over', async () => {
+test('rejects consistency models for a history without transactions', async () => {
   const request = { consistencyModels: ['serializable'] };
   await expect(checkArgument(file('GOOD.jsonl'), { ...options(), request })).rejects.toThrow(
     /not judged as transactions: --consistency-models/,
@@ -362,11 +362,11 @@ test.each([
   ['CASRegister', 'cas-register', undefined],
   ['jepsen-set-full', undefined, ['set-full']],
   ['./Register', './Register', undefined],
-])('--model %s, as elle-cli and Knossos have it', (given, model, checkers) => {
+])('accepts --model %s as elle-cli and Knossos spell it', (given, model, checkers) => {
   expect(modelAndCheckers(given, undefined)).toEqual({ model, checkers });
 });
 
-test('names in a history do not steer the terminal', async () => {
+test('escapes terminal control characters in names from a history', async () => {
   const told = { process: '\u001B[2Jc', f: 'read', key: '\u001B]0;title\u0007' };
   const events = [
     { ...told, type: 'invoke' },

@@ -1,4 +1,4 @@
-/** The output of `hermes check` for each history: a document for programs, text for people. */
+/** Formats the output of `hermes check` as JSON documents and as text. */
 import { count, plural } from '../base/figures.ts';
 import { type Verdict, worst } from '../checkers/verdict.ts';
 import {
@@ -11,19 +11,19 @@ import type { CheckDocument } from '../checkers/analyze/check-document.ts';
 import type { Line } from './text.ts';
 import { verdictText } from './verdict-text.ts';
 
-/** One of several files that could not be read. */
+/** The result for a file that could not be read. */
 export interface UnreadDocument {
   readonly file: string;
   readonly error: { readonly message: string; readonly hint: string | null };
 }
 
-/** Several histories: the worst verdict (an unreadable file counts as unknown), and each result in order. */
+/** The results for several histories, with the worst verdict. An unreadable file counts as unknown. */
 export interface CheckDocuments {
   readonly valid: Verdict['valid'];
   readonly results: readonly (CheckDocument | UnreadDocument)[];
 }
 
-/** The document of a single history, or one that holds those of several. */
+/** Returns the document of a single history, or a combined one for several. */
 export function documents(
   reports: readonly (FileReport | Unread)[],
 ): CheckDocument | CheckDocuments {
@@ -44,7 +44,7 @@ export function documents(
   };
 }
 
-/** Counts the verdicts: `6 histories: 3 valid, 2 invalid, 1 not read`. */
+/** Counts the verdicts, as in `6 histories: 3 valid, 2 invalid, 1 not read`. */
 export function tally(reports: readonly (FileReport | Unread)[]): string {
   const of = (valid: Verdict['valid']): number =>
     reports.filter((report) => isRead(report) && report.document.valid === valid).length;
@@ -58,7 +58,6 @@ export function tally(reports: readonly (FileReport | Unread)[]): string {
   return `${plural(reports.length, 'history', 'histories')}: ${told.join(', ')}`;
 }
 
-/** The report of one history as text. */
 export function reportText(
   { located, checked, document, tryLine, page, drawings }: FileReport,
   color: boolean,

@@ -20,47 +20,49 @@ test.each([
   ['a.edn', undefined, ':value [1 2]', 'edn'],
   ['a.json', undefined, '"value":[1,2]', 'elle'],
   ['a.txt', 'jsonl', '"key":1', 'jsonl'],
-] as const)('%s, told %s', async (name, to, holds, format) => {
+] as const)('converts to %s with --to %s', async (name, to, holds, format) => {
   const done = await convertHistory(file('h.edn'), file(name), { to, store: dir });
   expect(done).toMatchObject({ format, events: 2 });
   expect(await readFile(file(name), 'utf8')).toContain(holds);
 });
 
-test('packed where the name says so; a first value that has no place is told', async () => {
+test('compresses .gz output, and notes an initial value that the format cannot hold', async () => {
   await writeFile(
     file('five.jsonl'),
     '{"hermes":1,"initial":5}\n{"process":0,"type":"invoke","f":"read","key":1,"value":null}\n{"process":0,"type":"ok","f":"read","key":1,"value":5}\n',
   );
   const packed = await convertHistory(file('five.jsonl'), file('b.edn.gz'), { store: dir });
   expect(gunzipSync(await readFile(file('b.edn.gz'))).toString()).toContain(':value [1 5]');
-  expect(packed.notes.at(-1)).toMatch(/cannot say how it is judged: .* --init 5$/);
+  expect(packed.notes.at(-1)).toMatch(
+    /cannot store its check settings; check it with: .* --init 5$/,
+  );
   const whole = await convertHistory(file('five.jsonl'), file('b.jsonl'), { store: dir });
   expect(whole.notes).toEqual([]);
 });
 
-test('a history is never written over itself, through links neither', async () => {
+test('never overwrites the input, even through a link', async () => {
   const text = '{"hermes":1}\n{"process":0,"type":"invoke","f":"read","value":null}\n';
   await writeFile(file('own.jsonl'), text);
   await symlink(file('own.jsonl'), file('soft.jsonl'));
   await link(file('own.jsonl'), file('hard.jsonl'));
   for (const out of ['own.jsonl', 'soft.jsonl', 'hard.jsonl']) {
     const converted = convertHistory(file('own.jsonl'), file(out), { store: dir });
-    await expect(converted).rejects.toThrow('is the history itself');
+    await expect(converted).rejects.toThrow('is the input history');
   }
   expect(await readFile(file('own.jsonl'), 'utf8')).toBe(text);
 });
 
-test('an ending that says nothing, and a place that cannot be written, are said', async () => {
+test('reports an unknown extension and an unwritable path', async () => {
   const store = dir;
   await expect(convertHistory(file('h.edn'), file('a.txt'), { store })).rejects.toThrow(
-    'does not tell a form',
+    'cannot infer the format',
   );
   await expect(convertHistory(file('h.edn'), file('no/a.edn'), { store })).rejects.toThrow(
     'cannot be written',
   );
 });
 
-test('there and back keeps the verdict: numbers as text, names of others, what replicas held at the end', async () => {
+test("a round trip keeps the verdict, with numeric strings, other tools' names and final replica values", async () => {
   const event = (type: string, f: string, value: unknown): string =>
     JSON.stringify({ client: 0, type, f, value });
   const texts = [event('invoke', 'put', 7), event('ok', 'put', 7), event('invoke', 'get', null)];
@@ -90,7 +92,7 @@ test('there and back keeps the verdict: numbers as text, names of others, what r
   }
 });
 
-test('transactions of ours are read as they were meant; what their header asks for stands in flags', async () => {
+test('keeps transactions intact, and suggests flags for their header', async () => {
   const header =
     '{"hermes":1,"model":"list-append","checks":["elle"],"consistencyModels":["serializable"]}';
   const txn = (type: string, list: readonly number[] | null): string =>
@@ -105,7 +107,7 @@ test('transactions of ours are read as they were meant; what their header asks f
   }
 });
 
-test('what a read of nil says is kept, or the flag that says it is named', async () => {
+test('keeps the meaning of nil reads, or suggests the flag for it', async () => {
   const edn = (type: string, f: string, value: string): string =>
     `{:process 0, :type :${type}, :f :${f}, :value ${value}}`;
   const events = [edn('invoke', 'write', '1'), edn('ok', 'write', '1')];

@@ -21,7 +21,7 @@ export interface Converted {
   readonly notes: readonly string[];
 }
 
-/** Reads `history` (a path, run or seed) and writes `out`, compressed for `.gz`. Throws a `UserError`. */
+/** Reads `history` (a path, run or seed) and writes `out`, compressed if it ends in `.gz`. */
 export async function convertHistory(
   history: string,
   out: string,
@@ -32,7 +32,7 @@ export async function convertHistory(
   }: {
     readonly to?: WrittenFormat | undefined;
     readonly store: string;
-    /** As `--map` takes it. */
+    /** The argument of `--map`. */
     readonly map?: string | undefined;
   },
 ): Promise<Converted> {
@@ -40,8 +40,8 @@ export async function convertHistory(
   const located = await locate(history, store);
   if (isSameFile(located.history, out))
     throw new UserError(
-      `${out} is the history itself, which stays as it was recorded.`,
-      'Name another file to write.',
+      `${out} is the input history, which is never overwritten.`,
+      'Choose another output file.',
     );
   const read = await readHistory(located.history, {
     map: map === undefined ? undefined : columnMap(map),
@@ -54,7 +54,7 @@ export async function convertHistory(
   return { file: located.history, out, format, events: split.events.length, notes };
 }
 
-/** In our own format operations have the names that models know, and numbers are no text. */
+/** The native format uses the models' operation names, and numbers rather than numeric strings. */
 function asJudged({ history: given, nilRead }: Meant): History {
   const { history } = inPlainWords(given);
   const silent = nilRead === 'any' && history.events.some(isNilRead);
@@ -65,7 +65,7 @@ function isNilRead({ f, type, value }: HistoryEvent): boolean {
   return f === 'read' && type === 'ok' && value === null;
 }
 
-/** True: both paths lead to the same file, by links too. */
+/** Whether both paths refer to the same file, following links. */
 function isSameFile(one: string, other: string): boolean {
   const [a, b] = [one, other].map((path) =>
     statSync(path, { bigint: true, throwIfNoEntry: false }),
@@ -73,7 +73,9 @@ function isSameFile(one: string, other: string): boolean {
   return a !== undefined && b !== undefined && a.dev === b.dev && a.ino === b.ino;
 }
 
-/** A note with the flags for what other tools' formats have no place for: all of the header, and what a read of nil says. */
+/**
+ * Returns a note with the flags that replace what other formats cannot store: the header and the meaning of nil reads.
+ */
 function lostIn(
   out: string,
   { header, events }: History,
@@ -93,7 +95,9 @@ function lostIn(
     value === undefined ? [] : `--${name} ${shellWord(value)}`,
   );
   const line = ['hermes check', shellWord(out), ...typed].join(' ');
-  return typed.length === 0 ? [] : [`${out} cannot say how it is judged: ${line}`];
+  return typed.length === 0
+    ? []
+    : [`${out} cannot store its check settings; check it with: ${line}`];
 }
 
 function formatOf(out: string): WrittenFormat {
@@ -102,7 +106,7 @@ function formatOf(out: string): WrittenFormat {
   if (name.endsWith('.edn')) return 'edn';
   if (name.endsWith('.json')) return 'elle';
   throw new UserError(
-    `the ending of ${out} does not tell a form.`,
+    `cannot infer the format from the extension of ${out}.`,
     'Give --to jsonl, --to edn or --to elle.',
   );
 }

@@ -1,4 +1,4 @@
-/** Draws each anomaly of transactions into a file, in a folder beside the history. */
+/** Writes a diagram of each transactional anomaly to a directory beside the history. */
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileError } from '../base/file-error.ts';
@@ -7,12 +7,12 @@ import { cycleFile } from './charts/cycle-figure.ts';
 import { besideHistory } from './html/read-report.ts';
 import { writeWhole } from '../history/write-whole.ts';
 
-/** Names of these files. */
+/** Matches the names of the generated files. */
 const OURS = /^\d+-[\w-]+\.svg$/;
 
 /**
- * Writes `NAME.cycles/1-G0.svg` and so on, in place of those of an earlier check, and returns the folder. Undefined:
- * there is nothing to draw. Throws a `UserError` if nothing can be written there.
+ * Writes `NAME.cycles/1-G0.svg` and so on, replacing those of an earlier check. Returns the directory, or undefined if
+ * there is nothing to draw. Throws a `UserError` if it is not writable.
  */
 export async function writeCycles({ located, checked }: FileReport): Promise<string | undefined> {
   const { verdict } = checked;

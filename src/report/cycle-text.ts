@@ -1,6 +1,6 @@
 /**
- * An anomaly of transactions in text: a line for each process with its transactions from invocation to completion, in
- * the order of events, and below it the cycle as a chain.
+ * Draws a transactional anomaly as text: a row per process with its transactions in event order, and the dependency
+ * cycle below.
  */
 import { type Box, type ShownCycle, shownCycle } from './charts/shown-cycle.ts';
 import type { Anomaly } from '../checkers/verdict.ts';
@@ -9,7 +9,7 @@ import { COLUMNS } from './text.ts';
 
 const NAME = 14;
 
-/** Lines for a terminal of 80 columns; none: there is nothing to draw. */
+/** Returns lines for an 80-column terminal, or none if the anomaly has no cycle. */
 export function cycleText(anomaly: Anomaly): string[] {
   const shown = shownCycle(anomaly);
   if (shown === undefined || shown.arrows.length === 0) return [];
@@ -17,7 +17,7 @@ export function cycleText(anomaly: Anomaly): string[] {
   return [...rows, ...(rows.length > 0 ? [''] : []), ...chain(shown)];
 }
 
-/** The lines of the processes; none where the events do not fit into a line. */
+/** Returns the process rows, or none if the events do not fit on a line. */
 function rowLines({ boxes }: ShownCycle): string[] {
   const events = [...new Set(boxes.flatMap(({ from, to }) => [from, to ?? Infinity]))].toSorted(
     (a, b) => a - b,
@@ -44,7 +44,7 @@ function bar({ name, from, to, fate }: Box, column: (event: number) => number): 
   return `├${fill}${name}${fill.repeat(Math.max(0, width - name.length - 3))}${last}`;
 }
 
-/** `T1 ──rw 3──▶ T2 ──wr 5──▶ T1`, in as many lines as it needs. */
+/** Formats the cycle as `T1 ──rw 3──▶ T2 ──wr 5──▶ T1`, wrapped as needed. */
 function chain({ boxes, arrows }: ShownCycle): string[] {
   const lines: string[] = [];
   let line = '';

@@ -1,11 +1,14 @@
-/** Writes the page and the drawings of an invalid history beside it. Most histories are valid, and load none of this. */
+/**
+ * Writes the HTML report and the diagrams of an invalid history beside it. This module is loaded only for invalid
+ * histories.
+ */
 import { UserError } from '../base/user-error.ts';
 import type { FileReport } from '../checkers/analyze/check-argument.ts';
 import { given } from '../base/given.ts';
 import { writeCycles } from './cycle-files.ts';
 import { writeCheckPage } from './html/read-report.ts';
 
-/** The report with the files written. Those that could not be written are in its notes; the verdict stays. */
+/** Returns the report with the written files. A failed write becomes a note and does not affect the verdict. */
 export async function withDrawings(report: FileReport): Promise<FileReport> {
   const notes = [...report.document.notes];
   const told = (error: unknown): undefined => {

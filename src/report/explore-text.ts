@@ -1,4 +1,4 @@
-/** The result of an exploration in text: the verdict, figures, and how a wrong state is reached. */
+/** Formats the result of an exploration: the verdict, the statistics and any counterexample. */
 import { count, duration, plural } from '../base/figures.ts';
 import { drawText } from '../base/diagram/draw-text.ts';
 import type { Counterexample, Explored } from '../kv/explore/explore.ts';
@@ -6,13 +6,13 @@ import type { Search } from '../kv/explore/search.ts';
 import { type Line, labelled, painter, wantsColor } from './text.ts';
 
 export interface AskedToExplore {
-  /** What was explored, in words. */
+  /** A description of what was explored. */
   readonly about: string;
-  /** The command that repeats it. */
+  /** The command that repeats the exploration. */
   readonly again: string;
 }
 
-/** The whole text, with a line break at the end. */
+/** Returns the whole text, ending with a line break. */
 export function exploreText(explored: Explored, { about, again }: AskedToExplore): string {
   const { counterexample, search } = explored;
   const lines: Line[] = [
@@ -22,8 +22,8 @@ export function exploreText(explored: Explored, { about, again }: AskedToExplore
   ];
   const drawn = counterexample === undefined ? [] : ['', diagram(counterexample)];
   if (counterexample !== undefined) {
-    lines.push(['steps', `${counterexample.steps.length}; walk through them by hand: --step`]);
-    lines.push(['again', again]);
+    lines.push(['steps', `${counterexample.steps.length}; step through them with --step`]);
+    lines.push(['repeat', again]);
   } else if (explored.valid === 'unknown') lines.push(['try', advice(explored)]);
   return [verdictLine(explored), ...lines.flatMap(labelled), ...drawn, ''].join('\n');
 }
@@ -35,39 +35,39 @@ function verdictLine({ valid, end, search, counterexample }: Explored): string {
     return `${paint('red', '✘ invalid')}   ${name}: ${message}`;
   }
   if (valid === true) {
-    const kept = 'all states keep all that was asked for';
+    const kept = 'every state satisfies all checked properties';
     return `${paint('green', '✔ valid')}   ${kept} (${count(search.distinct)})`;
   }
   const why = end.type === 'limit' ? LIMITS[end.limit] : 'it was interrupted';
-  return `${paint('yellow', '? unknown')}   nothing wrong was seen, but ${why}`;
+  return `${paint('yellow', '? unknown')}   no violation was found, but ${why}`;
 }
 
 const LIMITS = {
-  states: 'the limit of states was hit',
-  depth: 'there are longer paths than were followed',
-  bytes: 'the memory was full',
-  walks: 'random walks do not see everything',
+  states: 'the state limit was reached',
+  depth: 'the depth limit was reached',
+  bytes: 'the memory limit was reached',
+  walks: 'random walks are not exhaustive',
 } as const;
 
 function advice({ end }: Explored): string {
-  if (end.type !== 'limit') return 'let it run to its end';
-  if (end.limit === 'walks') return '--order bfs, which sees every state';
+  if (end.type !== 'limit') return 'letting it finish';
+  if (end.limit === 'walks') return '--order bfs, which visits every state';
   if (end.limit === 'bytes') return 'a larger --memory, or a smaller configuration';
   return `a larger --max-${end.limit}, or a smaller configuration`;
 }
 
 function statesText(search: Search): string {
   const walks = search.order === 'random' ? ` in ${plural(search.walks, 'walk')}` : '';
-  return `${count(search.distinct)} distinct of ${count(search.generated)} seen${walks}, up to ${plural(search.depth, 'step')} from the start`;
+  return `${count(search.distinct)} distinct of ${count(search.generated)} generated${walks}, up to ${plural(search.depth, 'step')} from the start`;
 }
 
 function rateText({ search, seconds }: Explored): string {
   const rate = count(Math.round(search.generated / Math.max(seconds, 1e-3)));
   const bytes = Math.round(search.bytes / search.distinct);
-  return `${duration(seconds * 1000)}, ${rate} states/s, ${bytes} bytes a distinct state`;
+  return `${duration(seconds * 1000)}, ${rate} states/s, ${bytes} bytes per distinct state`;
 }
 
-/** The progress in a line; shown once a second. */
+/** Formats the progress line that is printed once per second. */
 export function exploreProgress(search: Search, seconds: number): string {
   const rate = count(Math.round(search.generated / seconds));
   return `${duration(seconds * 1000)}   ${count(search.generated)} states, ${count(search.distinct)} distinct, depth ${search.depth}, ${rate} states/s`;
@@ -78,7 +78,7 @@ function diagram({ events, violation }: Counterexample): string {
   return drawText(events, { clock: 'steps', notes });
 }
 
-/** What `--json` prints. */
+/** Returns the `--json` document. */
 export function exploreDocument(explored: Explored, { about, again }: AskedToExplore): object {
   const { search, seconds, valid, end, counterexample } = explored;
   return {

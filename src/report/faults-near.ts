@@ -1,4 +1,4 @@
-/** Which faults were going on when something went wrong. */
+/** Finds the faults that were active around an anomaly. */
 import type { History, NemesisEvent } from '../history/event.ts';
 import { asFaults } from '../history/foreign-faults.ts';
 import type { NodeName } from '../base/operation.ts';
@@ -6,19 +6,19 @@ import { faultText } from '../harness/nemesis/fault-text.ts';
 
 interface Span {
   readonly kind: string;
-  /** Changes at the end of the fault: the nodes that it strikes may be known only then. */
+  /** It is updated when the fault ends, because the affected nodes may be known only then. */
   value: NemesisEvent['value'];
   readonly from: number;
   to: number | undefined;
 }
 
-/** Faults at most this long before or after count as near, ns. */
+/** A fault counts as near if it is within this distance of an operation. */
 const NEAR_NS = 500e6;
 const SHOWN = 3;
 
-/** Sentences on the faults near these times (ns), nearest first, three at most. */
+/** Describes up to three faults near the given times (in nanoseconds), nearest first. */
 export function faultsNear(history: History, times: readonly number[]): string[] {
-  // A history without times does not tell what was near.
+  // Without timestamps there is no notion of nearness.
   if (times.every((time) => time === 0)) return [];
   const distance = (span: Span): number =>
     Math.min(
@@ -59,7 +59,7 @@ function described({ kind, value, from, to }: Span, among: readonly NodeName[]):
   return `${faultText(what, among)} from ${seconds(from)} ${until}`;
 }
 
-/** Milliseconds since the run began, as in the drawing. */
+/** Formats a time in milliseconds, as the timeline does. */
 function seconds(ns: number): string {
   return (ns / 1e6).toFixed(3);
 }

@@ -22,7 +22,7 @@ const runs = [
   },
 ] as unknown as Results[];
 
-test('one case per run: invalid is a failure, unknown an error, all text escaped', () => {
+test('writes one escaped test case per run, with invalid as a failure and unknown as an error', () => {
   expect(junitXml(runs)).toMatchInlineSnapshot(`
     "<?xml version="1.0" encoding="UTF-8"?>
     <testsuites name="hermes fuzz" tests="3" failures="1" errors="1" time="4.500">

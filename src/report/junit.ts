@@ -1,8 +1,8 @@
-/** Runs as JUnit XML, for CI systems that show test results. */
+/** Formats runs as JUnit XML for CI systems. */
 import type { RunOutcome } from '../harness/runner/results.ts';
 import { xmlText } from '../base/xml-text.ts';
 
-/** A test case for each run: an invalid one is a failure, an unknown one an error. */
+/** Each run is a test case. An invalid run is a failure, and an unknown one is an error. */
 export function junitXml(runs: readonly RunOutcome[]): string {
   const count = (valid: RunOutcome['valid']): number =>
     runs.filter((run) => run.valid === valid).length;
@@ -27,7 +27,7 @@ function testCase(run: RunOutcome): string[] {
 
 function outcome(run: RunOutcome): string | undefined {
   if (run.valid === true) return undefined;
-  const again = `again: ${run.again}`;
+  const again = `repeat: ${run.again}`;
   if (run.valid === 'unknown') {
     return `      <error type="${xmlText(run.reason ?? 'unknown')}" message="${xmlText(run.why ?? '')}">${xmlText(again)}</error>`;
   }

@@ -1,11 +1,11 @@
-/** The table of `hermes runs`. */
+/** Formats the table of `hermes runs`. */
 import { cut } from '../base/cut.ts';
 import { plural } from '../base/figures.ts';
 import type { KeptRun } from '../kv/replay/kept-runs.ts';
 import { aligned } from './text.ts';
 import { signOf } from './verdict-sign.ts';
 
-/** A line for each run. `columns`: width of the terminal; undefined: lines are not cut. */
+/** Returns a line per run, truncated to `columns` if that is given. */
 export function keptRows(runs: readonly KeptRun[], columns: number | undefined): string[] {
   const rows = runs.map((run) => [
     run.goesOn ? '… running' : signOf(run.valid).word,
@@ -18,13 +18,13 @@ export function keptRows(runs: readonly KeptRun[], columns: number | undefined):
   return aligned(rows, [4]).map((line) => cut(line, columns || Infinity));
 }
 
-/** `12 runs in histories, 48 MB`. */
+/** Formats a total such as `12 runs in histories, 48 MB`. */
 export function keptSum(runs: readonly KeptRun[], store: string): string {
   const bytes = runs.reduce((sum, run) => sum + run.bytes, 0);
   return `${plural(runs.length, 'run')} in ${store}, ${size(bytes)}`;
 }
 
-/** `22 Dec 20:13`, in UTC like the names of the folders; for another year the year in place of the time. */
+/** Formats a time as `22 Dec 20:13`, in UTC like the directory names. For another year, the year replaces the time. */
 export function dayAndTime(iso: string): string {
   const date = new Date(iso);
   const day = `${date.getUTCDate()}`.padStart(2);
@@ -37,7 +37,7 @@ export function dayAndTime(iso: string): string {
 
 const MONTHS = 'Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec'.split(' ');
 
-/** `48 MB`. */
+/** Formats a size such as `48 MB`. */
 export function size(bytes: number): string {
   if (bytes < 1e6) return `${Math.ceil(bytes / 1e3)} kB`;
   return bytes < 1e9

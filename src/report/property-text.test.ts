@@ -11,10 +11,10 @@ const ADDED = `
 const GOOD = historyOf(`${ADDED}\n1 ok read [1]`);
 const LOST = historyOf(`${ADDED}\n1 ok read []`);
 
-test('properties alone: a pass claims them, and no linearizability', () => {
+test('a pass of properties alone does not claim linearizability', () => {
   const verdict = checkHistory(GOOD, { checkers: ['set', 'set-full'] });
   expect(verdictLine(verdict)).toBe(
-    '✔ valid   2 operations on 1 key have the properties set, set-full',
+    '✔ valid   2 operations on 1 key satisfy the properties set, set-full',
   );
   const text = verdictText({ verdict, history: GOOD });
   expect(text).toContain('property     ✔ set: elements 1, acknowledged 1, lost 0');
@@ -22,14 +22,14 @@ test('properties alone: a pass claims them, and no linearizability', () => {
   expect(text).not.toContain('linearization');
 });
 
-test('beside linearizability both are said', () => {
+test('reports both properties and linearizability', () => {
   const verdict = checkHistory(GOOD, { checkers: ['linearizable', 'stats'] });
   const text = verdictText({ verdict, history: GOOD });
   expect(text).toContain('2 operations on 1 key are linearizable');
   expect(text).toContain('property     ✔ stats: append ok 1 fail 0 info 0, read ok 1');
 });
 
-test('an anomaly is shown with its operations, and the numbers', () => {
+test('shows an anomaly with its operations and metrics', () => {
   const verdict = checkHistory(LOST, { checkers: ['set'] });
   const text = verdictText({ verdict, history: LOST });
   expect(text).toContain('✘ invalid   key 1: lost');
@@ -37,7 +37,7 @@ test('an anomaly is shown with its operations, and the numbers', () => {
   expect(text).toContain('property     ✘ set: elements 1, acknowledged 1, lost 1');
 });
 
-test('numbers have their units', () => {
+test('formats metrics with their units', () => {
   const figures = {
     okPercent: 66.6,
     stableMsP50: 2,
@@ -53,7 +53,7 @@ test('numbers have their units', () => {
   ]);
 });
 
-test('one that says nothing says why', () => {
+test('explains why a property is undecided', () => {
   const verdict = checkHistory(GOOD, { checkers: ['total-queue'] });
   expect(verdictText({ verdict, history: GOOD })).toContain('property     ? total-queue');
 });

@@ -1,10 +1,10 @@
-/** The results of properties (`set`, `counter`, `stats`, …) in text, with what each counted. */
+/** Formats the results of property checkers (`set`, `counter`, `stats`, …) with their metrics. */
 import { count, duration, plural } from '../base/figures.ts';
 import type { PropertyResult } from '../checkers/verdict.ts';
 import type { Line } from './text.ts';
 import { signOf } from './verdict-sign.ts';
 
-/** A line for each property: its name and its numbers. */
+/** Returns a line per property, with its name and metrics. */
 export function propertyLines(properties: readonly PropertyResult[] = []): Line[] {
   return properties.map(({ name, valid, figures }) => {
     const numbers = figureTexts(figures);
@@ -13,7 +13,10 @@ export function propertyLines(properties: readonly PropertyResult[] = []): Line[
   });
 }
 
-/** `lost 3`, `ok 66.7 %`, `stable p50 1 ms p99 12.5 ms`. Neighbours whose names begin with the same word are joined. */
+/**
+ * Formats metrics as `lost 3`, `ok 66.7 %` or `stable p50 1 ms p99 12.5 ms`. Adjacent metrics with the same first word
+ * are joined.
+ */
 export function figureTexts(figures: PropertyResult['figures']): string[] {
   const texts: string[] = [];
   let last: string | undefined;
@@ -33,17 +36,17 @@ function figureText(what: string, n: number): string {
   return Number.isInteger(n) ? count(n) : String(n);
 }
 
-/** The text of a valid verdict where only properties were judged. */
+/** Describes a valid verdict for which only properties were checked. */
 export function propertiesPraise(
   properties: readonly PropertyResult[],
   operations: number,
   keys: number,
 ): string {
   const names = properties.map(({ name }) => name).join(', ');
-  return `${plural(operations, 'operation')} on ${plural(keys, 'key')} have the ${properties.length === 1 ? 'property' : 'properties'} ${names}`;
+  return `${plural(operations, 'operation')} on ${plural(keys, 'key')} satisfy the ${properties.length === 1 ? 'property' : 'properties'} ${names}`;
 }
 
-/** `framesLost` → `frames lost`. */
+/** Converts `framesLost` to `frames lost`. */
 export function words(name: string): string {
   return name.replaceAll(/([a-z])([A-Z])/g, (_, a: string, b: string) => `${a} ${b.toLowerCase()}`);
 }

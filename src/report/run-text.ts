@@ -93,7 +93,7 @@ function shownOutcomes({ outcomes }: Results): (keyof typeof OUTCOME_LABELS)[] {
 function outcomeTable(results: Results): string[] {
   const entries = Object.entries(results.operations);
   if (entries.length === 0) return [];
-  const header = ['', ...entries.map(([f]) => f)];
+  const header = ['outcome', ...entries.map(([f]) => f)];
   const rows = shownOutcomes(results).map((outcome) => [
     OUTCOME_LABELS[outcome],
     ...entries.map(([, counts]) => count(counts[outcome])),
@@ -112,7 +112,7 @@ function latencyTable(results: Results): string[] {
     latency(counts.p50Ms),
     latency(counts.p99Ms),
   ]);
-  return aligned([['', ...outcomes, 'median', 'p99'], ...rows], [1, 2, 3, 4, 5, 6]);
+  return aligned([['name', ...outcomes, 'median', 'p99'], ...rows], [1, 2, 3, 4, 5, 6]);
 }
 
 function listErrors({ errors }: Results, limit: number): string[] {
@@ -145,7 +145,7 @@ function faultTable({ faultKinds }: Results): string[] {
     duration(kind.gapMs),
     describeRecovery(kind),
   ]);
-  return aligned([['', 'effective', 'outage', 'median recovery'], ...rows], [1, 2]);
+  return aligned([['kind', 'effective', 'outage', 'median recovery'], ...rows], [1, 2]);
 }
 
 function describeRecovery(kind: KindService): string {

@@ -1,8 +1,8 @@
-/** The results of the check that runs during the recording, in text. */
+/** Formats the results of the online check. */
 import { duration } from '../base/figures.ts';
 import type { Results } from '../harness/runner/results.ts';
 
-/** When the first violation was seen, and at which operation; undefined: there was none. */
+/** Describes when and at which operation the first violation was detected, if there was one. */
 export function seenText({ seen }: Partial<Pick<Results, 'seen'>>): string | undefined {
   if (seen === undefined || seen === null) return undefined;
   const { atMs, f, key, event, stopped } = seen;
@@ -11,7 +11,7 @@ export function seenText({ seen }: Partial<Pick<Results, 'seen'>>): string | und
   return `${duration(atMs)} into the run, at the ${what}${then}`;
 }
 
-/** What only the check at the end could judge, and why. Undefined: nothing, or the results are of an older version. */
+/** Describes what the online check deferred. Results of older versions lack the field. */
 export function judgedLateText({
   judgedLate = [],
 }: Partial<Pick<Results, 'judgedLate'>>): string | undefined {

@@ -16,7 +16,7 @@ const run = {
   service: { longestGapMs: 3120, longestGapNode: 'n3' },
 } as unknown as Results;
 
-test('what differs between two builds stands in one row', () => {
+test('shows each difference between two builds in one row', () => {
   const other = {
     ...run,
     build: build('./etcd'),

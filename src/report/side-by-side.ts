@@ -1,4 +1,4 @@
-/** Two builds under the same plan, side by side. */
+/** Compares two builds that ran the same plan. */
 import { count, duration } from '../base/figures.ts';
 import type { Results } from '../harness/runner/results.ts';
 import { aligned } from './text.ts';
@@ -18,10 +18,10 @@ const ROWS: readonly Row[] = [
     outcome,
     ({ outcomes }) => count(outcomes[outcome]),
   ]),
-  ['longest gap', ({ service }) => duration(service.longestGapMs)],
+  ['longest outage', ({ service }) => duration(service.longestGapMs)],
 ];
 
-/** The results of two runs, row by row: what is compared, and a cell for each run. */
+/** Returns a row per metric, with its label and a cell for each run. */
 export function comparedRows(runs: readonly [Results, Results]): [string, string, string][] {
   const functions = [...new Set(runs.flatMap(({ operations }) => Object.keys(operations)))];
   const latencies = functions.map((f): Row => [

@@ -1,4 +1,6 @@
-/** Text for a terminal of 80 columns, or of fewer: lines with labels, colours. Colour is never the only sign. */
+/**
+ * Helpers for labelled, coloured lines on a terminal of at most 80 columns. Colour never carries meaning on its own.
+ */
 import { styleText } from 'node:util';
 import { fold, isCommand } from '../base/fold.ts';
 import { pasteable } from '../base/pasteable.ts';
@@ -10,14 +12,14 @@ export { COLUMNS };
 /** A line of a summary: its label and its text. */
 export type Line = readonly [label: string, text: string];
 
-/** The lines that have a text. */
+/** Drops the lines that have no text. */
 export function withText(
   lines: readonly (readonly [label: string, text: string | undefined])[],
 ): Line[] {
   return lines.flatMap(([label, text]) => (text === undefined ? [] : [[label, text] as const]));
 }
 
-/** True: use colours on this stream. It is a terminal, and neither `NO_COLOR` nor `TERM=dumb` is set. */
+/** Whether the stream is a terminal and neither `NO_COLOR` nor `TERM=dumb` is set. */
 export function wantsColor(
   stream: { readonly isTTY?: boolean },
   env: Readonly<Record<string, string | undefined>>,
@@ -25,7 +27,7 @@ export function wantsColor(
   return stream.isTTY === true && (env['NO_COLOR'] ?? '') === '' && env['TERM'] !== 'dumb';
 }
 
-/** A function that colours text, or returns it unchanged. */
+/** Returns a function that colours text, or leaves it unchanged if `color` is false. */
 export function painter(color: boolean): (style: Style, text: string) => string {
   return color
     ? (style, text) => styleText(style, text, { validateStream: false })
@@ -34,7 +36,7 @@ export function painter(color: boolean): (style: Style, text: string) => string 
 
 export type Style = 'green' | 'red' | 'yellow' | 'dim' | 'bold';
 
-/** `  label        text`, the text wrapped under itself. */
+/** Formats `  label        text`, with wrapped lines aligned under the text. */
 export function labelled([label, text]: Line): string[] {
   const first = `  ${label}`.padEnd(INDENT - 1);
   const shown = pasteable(text);
@@ -46,7 +48,7 @@ export function labelled([label, text]: Line): string[] {
 
 const INDENT = 15;
 
-/** Rows as lines, in columns two spaces apart. `right`: the columns that are aligned to the right. */
+/** Formats rows as a table with two spaces between columns. `right` lists the right-aligned columns. */
 export function aligned(
   rows: readonly (readonly string[])[],
   right: readonly number[] = [],

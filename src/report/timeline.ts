@@ -1,6 +1,6 @@
 /**
- * A few operations drawn over time: a column for each process, a row for each event. Operations that may not have
- * happened have dotted ends; the one that no order explains is marked.
+ * Draws a few operations over time, with a column per process and a row per event. Indeterminate operations have dotted
+ * ends, and the one that no order explains is marked.
  */
 import type { HistoryEvent } from '../history/event.ts';
 import { naming, show } from '../checkers/linearizability/sentences.ts';
@@ -13,19 +13,19 @@ type Clock = ReturnType<typeof clockOf>;
 
 export interface Drawn {
   readonly call: Call;
-  /** True: it may or may not have happened, and there is no order either way. */
+  /** Whether the operation is indeterminate. No valid order exists whether or not it happened. */
   readonly optional: boolean;
-  /** True: it is the operation that no order explains. */
+  /** Whether this is the operation that no order explains. */
   readonly marked: boolean;
 }
 
 const TIME = 11;
-/** Least width of a column: a narrower one cuts most values. */
+/** A narrower column would truncate most values. */
 const LEAST = 16;
-/** Room for `─┐` and the mark. */
+/** The width of `─┐` and the mark. */
 const ENDS = 5;
 
-/** Lines of the drawing; a plain list where there are too many processes for columns. */
+/** Returns the drawing, or a plain list if there are too many processes for columns. */
 export function timeline(operations: readonly Drawn[]): string[] {
   const clock = clockOf(operations.flatMap(({ call }) => [call.invoke, call.end ?? call.invoke]));
   const processes = [...new Set(operations.map(({ call }) => call.invoke.process))];

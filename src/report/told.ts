@@ -1,11 +1,13 @@
-/** Answers and times in the events of a history, for all kinds of reports. */
+/** Formats the responses and times of history events for all kinds of reports. */
 import type { Value } from '../base/operation.ts';
 import type { HistoryEvent } from '../history/event.ts';
 
-/** Operations that ask without a value and answer with what they found; nil is an answer too. */
+/** The operations whose response is the value they found, which may be nil. */
 const ASKING = new Set(['read', 'get', 'dequeue', 'pop', 'txn']);
 
-/** The answer of an ok: the `value` read, or the `result` of a change. Undefined: it happened, no more. */
+/**
+ * Returns the `value` that an ok operation read or the `result` of its update, or undefined for a bare acknowledgement.
+ */
 function answerOf(
   asked: HistoryEvent,
   end: HistoryEvent,
@@ -16,7 +18,7 @@ function answerOf(
   return changed ? { value: end.value } : undefined;
 }
 
-/** The answer in short: `4`, `ok`, `found 7`, `failed`, `unknown`. `shown`: writes a value. */
+/** Summarizes a completion as `4`, `ok`, `found 7`, `failed` or `unknown`. */
 export function answerText(
   asked: HistoryEvent,
   end: HistoryEvent,
@@ -30,12 +32,12 @@ export function answerText(
   return 'value' in answer ? shown(answer.value) : `ok ${shown(answer.result)}`;
 }
 
-/** Milliseconds since the run began, or the number of the event. */
+/** Returns the milliseconds since the start of the run, or the event's index if the history has no times. */
 export function momentOf({ time, index }: HistoryEvent, timed: boolean): string {
   return timed ? (time / 1e6).toFixed(3) : String(index);
 }
 
-/** What times are counted in where few are shown: those of a logical clock would look alike in milliseconds. */
+/** Chooses the time unit for a few events. The times of a logical clock would be indistinguishable in milliseconds. */
 export function clockOf(events: readonly HistoryEvent[]): {
   readonly unit: 'ms' | 'ns' | 'event';
   readonly text: (event: HistoryEvent) => string;
@@ -48,15 +50,15 @@ export function clockOf(events: readonly HistoryEvent[]): {
   return { unit: timed ? 'ms' : 'event', text: (event) => momentOf(event, timed) };
 }
 
-/** Nanoseconds. */
+/** Times below this many nanoseconds are assumed to come from a logical clock. */
 const SHORT = 1e5;
 
-/** False: the history comes from a tool that records no times, and only the order of events is known. */
+/** Some tools record only the order of events, without times. */
 function isTimed(events: readonly HistoryEvent[]): boolean {
   return events.some(({ time }) => time > 0);
 }
 
-/** False: times are missing or those of a logical clock, and a drawing to scale would show all of them in one place. */
+/** Whether the events can be drawn to scale. Missing or logical times would all fall in one place. */
 export function isToScale(events: readonly HistoryEvent[]): boolean {
   return events.some(({ time }) => time >= SHORT);
 }

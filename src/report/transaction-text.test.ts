@@ -15,27 +15,27 @@ const lines = (
     found: Object.fromEntries(anomalies.map((name) => [name, 1])),
   });
 
-test('of the models asked for: which are refuted, how far down, what falls with them, what is left', () => {
+test('lists the refuted models, the weakest ones, those implied, and those that remain', () => {
   const told = lines(['lost-update'], ['serializable', 'read-committed'], ['serializable']);
   const names = Object.fromEntries(told);
   expect(told.map(([label]) => label)).toEqual([
     'refuted',
     'not refuted',
-    'down to',
-    'with them',
+    'weakest',
+    'also refuted',
     'not refuted',
   ]);
-  expect(names['down to']).toBe('cursor-stability, update-atomic');
-  expect(names['with them']).toContain('snapshot-isolation');
-  expect(names['with them']).not.toMatch(/(^|, )serializable/);
+  expect(names['weakest']).toBe('cursor-stability, update-atomic');
+  expect(names['also refuted']).toContain('snapshot-isolation');
+  expect(names['also refuted']).not.toMatch(/(^|, )serializable/);
   expect(names['not refuted']).not.toMatch(/strong-|cursor/);
 });
 
-test('what nobody looked at is not said to hold; real time is looked at where it was asked for', () => {
+test('does not claim models that were not checked, and checks real time on request', () => {
   const strict = Object.fromEntries(
     lines(['G-single-item-realtime'], ['strict-serializable'], ['strict-serializable']),
   );
-  expect(strict['with them']).toBeUndefined();
+  expect(strict['also refuted']).toBeUndefined();
   expect(strict['not refuted']).toContain('strong-session-serializable');
   expect(Object.fromEntries(lines([], ['serializable'], []))).toEqual({});
 });

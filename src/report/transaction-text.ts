@@ -1,4 +1,4 @@
-/** Anomalies of transactions in text: a line for each transaction, a sentence for each edge. */
+/** Formats transactional anomalies, with a line per transaction and a sentence per dependency. */
 import { plural } from '../base/figures.ts';
 import { wrap } from '../base/wrap.ts';
 import { mainName, strongestKept } from '../checkers/elle/models.ts';
@@ -9,31 +9,31 @@ import { COLUMNS, type Line } from './text.ts';
 
 export type ShownTransaction = Pick<ShownTxn, 'name' | 'event' | 'text'>;
 
-/** The transactions that an anomaly names; none for anomalies of other checkers. */
+/** Returns the transactions of an anomaly, or none if it comes from another checker. */
 export function transactionsIn({ detail }: Anomaly): readonly ShownTransaction[] {
   return listed<ShownTransaction>(detail?.['transactions']);
 }
 
-/** The edges of its cycle, each with why it holds; none: it is not a cycle. */
+/** Returns the edges of the anomaly's cycle with their explanations, or none if it is not a cycle. */
 export function edgesIn({ detail }: Anomaly): readonly { readonly why: string }[] {
   return listed(detail?.['cycle']);
 }
 
-/** A checker of a user's own may put anything there. */
+/** A user's checker may put anything in `detail`. */
 function listed<T>(x: unknown): readonly T[] {
   return Array.isArray(x) ? (x as readonly T[]) : [];
 }
 
-/** The text of a valid verdict on transactions. */
+/** Describes a valid verdict on transactions. */
 export function transactionsPraise(
   { asked }: Consistency,
   operations: number,
   keys: number,
 ): string {
-  return `${plural(operations, 'transaction')} on ${plural(keys, 'key')}: nothing that ${asked.join(', ')} ${asked.length === 1 ? 'forbids' : 'forbid'}`;
+  return `${plural(operations, 'transaction')} on ${plural(keys, 'key')} show no violation of ${asked.join(', ')}`;
 }
 
-/** Lines on the consistency models: which are refuted, which are not. */
+/** Lists which consistency models are refuted and which are not. */
 export function modelLines(consistency: Consistency | undefined): Line[] {
   if (consistency === undefined) return [];
   const { asked, refuted, not, alsoNot, incomplete } = consistency;
@@ -45,8 +45,8 @@ export function modelLines(consistency: Consistency | undefined): Line[] {
     const told = new Set(refuted.map(mainName));
     const rest = (names: readonly string[]): string[] => names.filter((name) => !told.has(name));
     const [weakest, between] = [rest(not), rest(alsoNot)];
-    if (weakest.length > 0) lines.push(['down to', weakest.join(', ')]);
-    if (between.length > 0) lines.push(['with them', between.join(', ')]);
+    if (weakest.length > 0) lines.push(['weakest', weakest.join(', ')]);
+    if (between.length > 0) lines.push(['also refuted', between.join(', ')]);
     const holding = strongestKept(new Set([...not, ...alsoNot]), asked);
     if (holding.length > 0) lines.push(['not refuted', holding.join(', ')]);
   }
@@ -54,12 +54,12 @@ export function modelLines(consistency: Consistency | undefined): Line[] {
   if (doubtful.length > 0)
     lines.push([
       'incomplete',
-      `${doubtful.join(', ')}: not refuted, but the rules do not see every violation`,
+      `${doubtful.join(', ')}: not refuted, but the checker cannot detect every violation`,
     ]);
   return lines;
 }
 
-/** The transactions of an anomaly and the reason; empty for anomalies of other checkers. */
+/** Returns the transactions of an anomaly and its explanation, or nothing if it comes from another checker. */
 export function transactionLines(anomaly: Anomaly): string[] {
   const shown = transactionsIn(anomaly);
   if (shown.length === 0) return [];

@@ -1,14 +1,14 @@
-/** A verdict in short: its sign, its sign and word, and the CSS class of its colour. */
+/** The symbol, label and CSS class of each verdict. */
 import type { Verdict } from '../checkers/verdict.ts';
 
 const SIGNS = {
   true: { sign: '✔', word: '✔ valid', tone: 'good' },
   false: { sign: '✘', word: '✘ invalid', tone: 'bad' },
   unknown: { sign: '?', word: '? unknown', tone: 'doubt' },
-  null: { sign: '–', word: '– unjudged', tone: 'soft' },
+  null: { sign: '–', word: '– unchecked', tone: 'soft' },
 } as const;
 
-/** `valid`: as a verdict or a file has it; null: nobody judged. */
+/** `valid` is null for a run that was never checked. */
 export function signOf(valid: Verdict['valid'] | null): (typeof SIGNS)[keyof typeof SIGNS] {
   return SIGNS[`${valid}`];
 }

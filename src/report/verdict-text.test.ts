@@ -27,7 +27,7 @@ const textOf = (history: History, more: readonly (readonly [string, string])[] =
   verdictText({ verdict: checkHistory(history), history, more });
 
 describe('a failure', () => {
-  test('is drawn, explained, and tells what fault was near', () => {
+  test('is drawn and explained, with the nearby faults', () => {
     const history = {
       ...historyOf(STALE),
       nemesis: [
@@ -62,7 +62,7 @@ describe('a failure', () => {
     `);
   });
 
-  test('of many processes is listed, of an outcome that nobody knows dotted', () => {
+  test('is listed if it has many processes, and indeterminate operations are dotted', () => {
     const many = historyOf(`
       0 invoke write 1
       0 ok write 1
@@ -134,7 +134,7 @@ describe('a failure', () => {
     `);
   });
 
-  test('of the replicas, or a crash, has no drawing', () => {
+  test('has no drawing if it is a divergence or a crash', () => {
     const verdict: Verdict = {
       valid: false,
       checker: 'divergent 1 key',
@@ -173,7 +173,7 @@ describe('a failure', () => {
   });
 });
 
-test('a pass says what was checked and what it is worth', () => {
+test('a valid verdict shows the checker and the self-check when verbose', () => {
   const good = historyOf(STALE.replace('read 4', 'read 9'));
   expect(textOf(good)).toMatchInlineSnapshot(`
     "✔ valid   3 operations on 1 key are linearizable
@@ -190,7 +190,7 @@ test('a pass says what was checked and what it is worth', () => {
   );
 });
 
-test('what is unknown says why, and how much was decided', () => {
+test('an unknown verdict gives the reason and the number of decided keys', () => {
   expect(textOf(historyOf(''))).toMatchInlineSnapshot(`
     "? unknown   The history holds no operation.
       words        hermes help unknown · hermes help nothing-to-check"
@@ -217,7 +217,7 @@ test('what is unknown says why, and how much was decided', () => {
   );
 });
 
-test('no line is wider than 80 columns, and colour adds nothing but colour', () => {
+test('no line is wider than 80 columns, and colour does not change the text', () => {
   const history = historyOf(STALE);
   const verdict = checkHistory(history);
   const plain = verdictText({ verdict, history });
@@ -227,7 +227,7 @@ test('no line is wider than 80 columns, and colour adds nothing but colour', () 
   for (const line of plain.split('\n')) expect(line.length).toBeLessThanOrEqual(80);
 });
 
-test('faults are near when they overlap or almost do, nearest first', () => {
+test('lists faults that overlap or nearly overlap an anomaly, nearest first', () => {
   const history = {
     ...historyOf(''),
     nemesis: [
@@ -243,7 +243,7 @@ test('faults are near when they overlap or almost do, nearest first', () => {
   expect(faultsNear(history, [])).toEqual([]);
 });
 
-test('whom a fault struck may be known only at its end', () => {
+test('uses the affected nodes that a fault reports only at its end', () => {
   const told = (f: string, time: number, links: [string, string][]) => ({
     ...nemesis(f, time, links),
     value: { id: 1, shape: 'leader', nodes: [], links },
@@ -262,7 +262,7 @@ test('whom a fault struck may be known only at its end', () => {
   ]);
 });
 
-test('numbers and words fit', () => {
+test('formats numbers and plurals', () => {
   expect(cut('abcdef', 4)).toBe('abc…');
   expect(wrap('a bb ccc', 4)).toEqual(['a bb', 'ccc']);
   expect(labelled(['a label that is long', 'x'])).toEqual(['  a label that is long x']);

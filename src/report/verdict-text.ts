@@ -1,7 +1,4 @@
-/**
- * A verdict in text: what was found, how sure it is, and for a failure the few operations that show it. 80 columns;
- * colour is an extra.
- */
+/** Formats a verdict for an 80-column terminal, including the few operations that demonstrate an anomaly. */
 import { count, duration, plural } from '../base/figures.ts';
 import { printable } from '../base/printable.ts';
 import { wordOf } from '../base/words.ts';
@@ -17,9 +14,9 @@ import { type Drawn, timeline } from './timeline.ts';
 
 export interface VerdictTextInput {
   readonly verdict: Verdict;
-  /** The history that was judged, for the drawing and the faults near the anomaly. */
+  /** The checked history, which supplies the timeline and the faults near an anomaly. */
   readonly history: History;
-  /** More lines, after those of the verdict: files, the line that repeats the run, … */
+  /** Lines to append, such as the files and the repeat command. */
   readonly more?: readonly Line[];
   readonly color?: boolean;
   /** Adds the algorithms that were used, their running time and the result of the self-check. */
@@ -28,7 +25,7 @@ export interface VerdictTextInput {
 
 type Paint = (style: Style, text: string) => string;
 
-/** Several lines, without a line break at the end. */
+/** Returns several lines without a trailing line break. */
 export function verdictText(input: VerdictTextInput): string {
   const paint = painter(input.color === true);
   const { verdict, history, more = [], verbose = false } = input;
@@ -43,7 +40,7 @@ export function verdictText(input: VerdictTextInput): string {
   return printable([...lines, ...rest].join('\n'), input.color);
 }
 
-/** One line: for batches, and for `--verdict-only`. */
+/** Formats a verdict on one line, for batches and `--verdict-only`. */
 export function verdictLine(verdict: Verdict): string {
   switch (verdict.valid) {
     case true:
@@ -63,7 +60,7 @@ type Praised = Pick<Judged, 'operations' | 'keys'> & {
   readonly [K in 'consistency' | 'properties' | 'onlyProperties']?: Judged[K] | undefined;
 };
 
-/** The text of a valid verdict. */
+/** Describes what a valid verdict establishes. */
 export function praise(judged: Praised): string {
   const { operations, keys, consistency, properties = [], onlyProperties } = judged;
   if (consistency !== undefined) return transactionsPraise(consistency, operations, keys);
@@ -115,7 +112,7 @@ function unknownLines({ why, detail, keys, properties }: Unknown, paint: Paint):
   ];
 }
 
-/** Anomalies that are shown in full. Of the others only the number is given. */
+/** The number of anomalies that are shown in full. The rest are only counted. */
 const SHOWN = 2;
 
 function invalidLines(
@@ -131,13 +128,13 @@ function invalidLines(
   if (hidden > 0)
     lines.push([
       'and',
-      `${plural(hidden, 'more anomaly', 'more anomalies')} (--json names them all)`,
+      `${plural(hidden, 'more anomaly', 'more anomalies')} (--json lists them all)`,
     ]);
   lines.push(...modelLines(consistency), ...propertyLines(properties));
   return [...shown, ...lines.flatMap(labelled)];
 }
 
-/** An anomaly in a line. */
+/** Summarizes an anomaly on one line. */
 export function headline({ type, key, detail }: Anomaly): string {
   const of = key === undefined ? '' : `key ${key}: `;
   switch (type) {
@@ -146,7 +143,7 @@ export function headline({ type, key, detail }: Anomaly): string {
     case 'divergent':
       return `${of}the replicas differ after all faults were healed`;
     case 'invariant':
-      return 'the replicas broke a rule that their protocol rests on';
+      return 'the replicas violated an invariant of their protocol';
     case 'crash':
       return `${typeof detail?.['node'] === 'string' ? detail['node'] : 'a replica'} crashed`;
     case 'panic':
@@ -164,7 +161,10 @@ function anomalyLines(anomaly: Anomaly, history: History, paint: Paint): string[
   if (operations.length > 0 && operations.length <= DRAWN_MAX)
     lines.push(...timeline(operations), '');
   if (operations.some((o) => o.optional) && operations.length <= DRAWN_MAX)
-    lines.push(...indented('┄ it may or may not have happened: there is no order either way.'), '');
+    lines.push(
+      ...indented('┄ indeterminate: no valid order exists whether or not it took effect.'),
+      '',
+    );
   lines.push(...indented(anomaly.why));
   const logged = anomaly.detail?.['log'];
   if (Array.isArray(logged)) lines.push(...logged.slice(-5).map((line) => `    ${String(line)}`));
@@ -179,17 +179,14 @@ function anomalyLines(anomaly: Anomaly, history: History, paint: Paint): string[
   return [...lines, ''];
 }
 
-/** More operations than this are not drawn. */
+/** An anomaly with more operations than this is not drawn. */
 const DRAWN_MAX = 12;
 
-/** How few operations are enough to show the anomaly; `of`: number of operations on the key. */
+/** Says how few of the key's `of` operations demonstrate the anomaly. */
 export function suffices({ operations, optional = [], detail }: Anomaly, of: number): string {
   const n = operations.length;
   const agrees = detail?.['confirmed'] === true ? ' (a second checker agrees)' : '';
-  const open =
-    optional.length === 0
-      ? ''
-      : `, with ${count(optional.length)} that may or may not have happened`;
+  const open = optional.length === 0 ? '' : `, with ${count(optional.length)} indeterminate`;
   return `${count(n)} of ${plural(of, 'operation')} on this key ${n === 1 ? 'suffices' : 'suffice'} to show it${open}${agrees}.`;
 }
 
@@ -204,7 +201,7 @@ function operationsOf(anomaly: Anomaly, history: History): Drawn[] {
     .filter(({ invoke: { index } }) => strong.has(index) || optional.has(index))
     .map((call) => ({
       call,
-      // An acknowledged operation did happen, although the proof does not need that.
+      // An acknowledged operation did happen, although the proof does not rely on that.
       optional: optional.has(call.invoke.index) && call.end?.type !== 'ok',
       marked: call.invoke.index === last,
     }));
@@ -214,7 +211,7 @@ function indented(text: string): string[] {
   return wrap(text, COLUMNS - 2).map((line) => `  ${line}`);
 }
 
-/** Commands that explain the technical terms in the verdict. */
+/** Suggests help commands for the technical terms in the verdict. */
 function helpLine(verdict: Verdict): Line[] {
   const said =
     verdict.valid === false

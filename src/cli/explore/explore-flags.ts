@@ -1,4 +1,4 @@
-/** Turns the flags of `hermes explore` into a model and options of the exploration. */
+/** Converts the flags of `hermes explore` to a model and exploration options. */
 import { UserError } from '../../base/user-error.ts';
 import { parseConfiguration } from '../../kv/explore/configurations.ts';
 import type { ExploreOptions } from '../../kv/explore/explore.ts';
@@ -13,7 +13,7 @@ import { protocolOf } from '../../kv/protocols/protocol-of.ts';
 import type { ExploreFlags } from './flags.ts';
 import { bugNamed } from '../../kv/protocols/bug-named.ts';
 
-/** The model to explore, and a description of it. Throws a `UserError`. */
+/** Returns the model to explore and its description. */
 export function modelOf(flags: ExploreFlags): { readonly model: Model; readonly about: string } {
   const protocol = protocolOf(flags.protocol, flags.bug);
   const named =
@@ -28,13 +28,13 @@ export function modelOf(flags: ExploreFlags): { readonly model: Model; readonly 
   return { model: modelOfProtocol(protocol, bounds), about: boundsText(bounds) };
 }
 
-/** The size of the exploration. Flags win over the named configuration. */
+/** Returns the bounds of the exploration. Flags override the named configuration. */
 export function boundsOf(flags: ExploreFlags, protocol: Protocol): Bounds {
   const named = flags.config === undefined ? undefined : parseConfiguration(flags.config, protocol);
   if (flags.config !== undefined && named === undefined)
     throw new UserError(
-      `There is no configuration "${flags.config}".`,
-      'A name says what it is: 3-w110-r001-rem1 is 3 nodes, writes 1,1,0, read-modify-writes 0,0,1, one removal; rst1 is a restart, tla-3x2-rmw a TLA+ specification.',
+      `Unknown configuration "${flags.config}".`,
+      'The name encodes the bounds: 3-w110-r001-rem1 means 3 nodes, writes 1,1,0, read-modify-writes 0,0,1 and one removal. rst1 adds a restart, and tla-3x2-rmw names a TLA+ specification.',
     );
   const asked = [flags.writes, flags.rmws, flags.reads].some((counts) => counts !== undefined);
   const base = named ?? (asked ? PLAIN : usual(protocol));
@@ -66,16 +66,18 @@ export function boundsOf(flags: ExploreFlags, protocol: Protocol): Bounds {
   };
   const updates = [...bounds.writes, ...bounds.rmws].reduce((sum, n) => sum + n, 0);
   if (updates <= 26) return bounds;
-  throw new UserError('More than 26 updates are not explored.', 'Even six are many.');
+  throw new UserError(
+    'At most 26 updates can be explored.',
+    'Even six updates give a very large state space.',
+  );
 }
 
-/** The default: two writers, and a reader where reads are requests of their own. */
+/** Returns the default bounds: two writers, and a reader if the protocol models reads as requests. */
 function usual({ models }: Protocol): Bounds {
   const reads = models === undefined ? [0, 0, 1] : [];
   return { ...PLAIN, writes: [1, 1], reads };
 }
 
-/** Options of the exploration, with this limit on its memory. */
 export function exploreOptionsOf(flags: ExploreFlags, memoryMb: number): ExploreOptions {
   const { order, seed, walks, 'max-states': states, 'max-depth': depth } = flags;
   const limits = { ...given({ states, depth, walks }), bytes: memoryMb * 1024 * 1024 };
@@ -89,13 +91,13 @@ function bugsOf(flags: ExploreFlags, protocol: Protocol): readonly BugInfo[] {
   ];
 }
 
-/** The bugs named by `--bug`. They bring the options that they need; `--rules published` does not. */
+/** Returns the bugs named by `--bug`. Unlike those of `--rules published`, they also set the options they need. */
 function planted(flags: ExploreFlags, protocol: Protocol): readonly BugInfo[] {
   const named = flags.bug?.flatMap((names) => names.split(',')) ?? [];
   return named.map((name) => bugNamed(protocol, name));
 }
 
-/** Reads `1,1,0`: a number for each node, and 0 for those that are left out at the end. */
+/** Parses a count per node, such as `1,1,0`. Omitted trailing counts are 0. */
 function countsOf(
   flag: string,
   text: string | undefined,
@@ -106,7 +108,7 @@ function countsOf(
   if (counts.every((word) => /^\d+$/.test(word)) && counts.length <= nodes)
     return counts.map(Number);
   throw new UserError(
-    `--${flag} ${text} is not a number for each of ${nodes} nodes.`,
+    `Invalid --${flag} "${text}": expected a count for each of ${nodes} nodes.`,
     `Write --${flag} 1,1,0`,
   );
 }
@@ -120,10 +122,12 @@ function invariantsOf(
   const known = [...Object.keys((dataPath?.machine ?? machine).invariants), JUDGED];
   const strange = wanted.find((name) => !known.includes(name));
   if (strange === undefined) return wanted;
-  throw new UserError(`There is no invariant "${strange}".`, `Invariants: ${known.join(', ')}.`);
+  throw new UserError(`Unknown invariant "${strange}".`, `Invariants: ${known.join(', ')}.`);
 }
 
-/** `3 nodes, writes 1,1,0, 1 removal; any message may be lost or repeated`. */
+/**
+ * Describes the bounds, as in `3 nodes, writes 1,1,0, removals 1; any message may be lost, duplicated or reordered`.
+ */
 export function boundsText(bounds: Bounds): string {
   const each = (counts: readonly number[]): string =>
     Array.from({ length: bounds.nodes }, (_, id) => counts[id] ?? 0).join();
@@ -140,7 +144,7 @@ export function boundsText(bounds: Bounds): string {
   ];
   const network =
     bounds.network === 'set'
-      ? 'any message may be lost, repeated, overtaken'
-      : `${bounds.loss} lost, ${bounds.dup} repeated, any overtaken`;
+      ? 'any message may be lost, duplicated or reordered'
+      : `${bounds.loss} lost, ${bounds.dup} duplicated, any reordered`;
   return `${parts.join(', ')}; ${network}`;
 }

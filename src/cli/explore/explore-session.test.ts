@@ -1,4 +1,4 @@
-/** `hermes explore` from its flags to its text, without a process of its own. */
+/** Tests `hermes explore` from flags to output, within the test process. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
@@ -29,14 +29,14 @@ async function session(flags: Partial<ExploreFlags>) {
   return { valid, document: document as Record<string, unknown>, text: lines.join('\n') };
 }
 
-test('valid: all states, and how many', async () => {
+test('reports the number of states when valid', async () => {
   const { valid, document, text } = await session({ nodes: 2, writes: '1,1' });
   expect([valid, document['distinct'], document['depth']]).toEqual([true, 164, 11]);
   expect(text).toMatch(/^✔ valid .*\(164\)/);
-  expect(text).toContain('2 nodes, writes 1,1; any message may be lost, repeated, overtaken');
+  expect(text).toContain('2 nodes, writes 1,1; any message may be lost, duplicated or reordered');
 });
 
-test('invalid: a diagram of the way to it', async () => {
+test('draws the counterexample when invalid', async () => {
   const { valid, document, text } = await session({ nodes: 3, writes: '1', bug: ['M2'] });
   expect(valid).toBe(false);
   expect(document['steps']).toEqual(['n1 set k0 a']);
@@ -44,19 +44,19 @@ test('invalid: a diagram of the way to it', async () => {
   expect(text).toMatch(/c1 write a ─+▶│ W 2\.0=a/);
 });
 
-test('unknown: the limit that was hit, and what to try', async () => {
+test('names the limit that was reached when unknown, and suggests a fix', async () => {
   const { valid, text } = await session({ config: '3-w110', 'max-states': 100 });
   expect(valid).toBe('unknown');
-  expect(text).toContain('the limit of states was hit');
+  expect(text).toContain('the state limit was reached');
   expect(text).toContain('a larger --max-states');
 });
 
-test('the TLA+ specification by name', async () => {
+test('explores the TLA+ specification by name', async () => {
   const { valid, document } = await session({ config: 'tla-2x1' });
   expect([valid, document['distinct']]).toEqual([true, 31]);
 });
 
-test('the graph of states', async () => {
+test('writes the state graph', async () => {
   const dot = join(folder, 'states.dot');
   const { document } = await session({ nodes: 2, writes: '1', dot });
   const graph = readFileSync(dot, 'utf8');
@@ -67,12 +67,12 @@ test('the graph of states', async () => {
 describe('flags', () => {
   const flags = (more: Partial<ExploreFlags>): ExploreFlags => ({ ...DEFAULTS, ...more });
 
-  test('a flag goes before what the configuration says', () => {
+  test('a flag overrides the named configuration', () => {
     const bounds = boundsOf(flags({ config: '3-w110-rem1', removals: 2, rmws: '0,0,1' }), hermes);
     expect(bounds).toMatchObject({ nodes: 3, writes: [1, 1, 0], rmws: [0, 0, 1], removals: 2 });
   });
 
-  test('a loss makes the network a bag in which something is sent again', () => {
+  test('--loss selects the multiset network and allows a retransmission', () => {
     expect(boundsOf(flags({ loss: 2 }), hermes)).toMatchObject({
       network: 'bag',
       loss: 2,
@@ -81,7 +81,7 @@ describe('flags', () => {
     expect(boundsOf(flags({}), hermes).network).toBe('set');
   });
 
-  test('the published rules are bugs, but bring no options', () => {
+  test('--rules published injects bugs but sets no options', () => {
     const { bugs, options } = boundsOf(flags({ rules: 'published' }), hermes);
     expect(bugs).toContain('published-rmw');
     expect(options).not.toHaveProperty('o3');
@@ -90,17 +90,17 @@ describe('flags', () => {
 
   test.each([
     [{ config: '3-x' }, /no configuration/],
-    [{ writes: '1,1,1,1' }, /not a number for each of 3 nodes/],
-    [{ writes: '1,x' }, /not a number/],
+    [{ writes: '1,1,1,1' }, /expected a count for each of 3 nodes/],
+    [{ writes: '1,x' }, /expected a count/],
     [{ invariant: ['I99'] }, /no invariant "I99"/],
     [{ bug: ['M99'] }, /no bug "M99"/],
     [{ writes: '27' }, /More than 26/],
-  ])('%j is refused', (wrong, message) => {
+  ])('rejects %j', (wrong, message) => {
     expect(() => boundsOf(flags(wrong), hermes)).toThrow(message);
   });
 });
 
-describe('by hand', () => {
+describe('interactive mode', () => {
   async function walk(typed: string, path: string, isTTY = true): Promise<string> {
     const lines: string[] = [];
     const input = Object.assign(new PassThrough(), { isTTY });
@@ -111,14 +111,14 @@ describe('by hand', () => {
     return lines.join('\n');
   }
 
-  test('steps by number, back, and the line that comes back here', async () => {
+  test('takes steps by number, goes back, and prints the command that returns to the current state', async () => {
     const text = await walk('1\n1\nb\nd\n7\nq\n', '');
     expect(text).toContain('   1  n1 set k0 a');
     expect(text).toContain('   1  n2 receives INV k0 2.0 ="a" from n1');
-    expect(text).toContain('here again: hermes explore --step --path 1,1');
+    expect(text).toContain('return here with: hermes explore --step --path 1,1');
     expect(text).toMatch(/clients +n1 +n2/);
     expect(text).toContain('there is no step 7');
-    expect(text.match(/here again: .*/g)?.map((line) => line.split(' ').at(-1))).toEqual([
+    expect(text.match(/return here with: .*/g)?.map((line) => line.split(' ').at(-1))).toEqual([
       '--step',
       '1',
       '1,1',
@@ -126,12 +126,12 @@ describe('by hand', () => {
     ]);
   });
 
-  test('without a terminal it shows where the path ends', async () => {
+  test('shows the end of the path when there is no terminal', async () => {
     expect(await walk('', '1,1,1', false)).toContain('n1  V 2.0=a');
   });
 
-  test('a step that is not there', async () => {
+  test('rejects a step that does not exist', async () => {
     await expect(walk('', '1,9')).rejects.toThrow('There is no step 9 after 1.');
-    expect(() => pathOf('1,x')).toThrow('no list of steps');
+    expect(() => pathOf('1,x')).toThrow('expected a list of step numbers');
   });
 });

@@ -1,4 +1,4 @@
-/** `hermes explore` from parsed flags to its result: explores, shows what was found, writes files. */
+/** Runs `hermes explore` with parsed flags, prints the result and writes its files. */
 import { dotOf } from '../../kv/explore/dot.ts';
 import { explore } from '../../kv/explore/explore.ts';
 import { Space } from '../../kv/explore/space.ts';
@@ -15,7 +15,7 @@ import type { ExploreFlags } from './flags.ts';
 import { pathOf, walkInteractively } from './interactive-walk.ts';
 
 export interface ExploreView {
-  /** The command that repeats it. */
+  /** The command that repeats the exploration. */
   readonly again: string;
   readonly quiet: boolean;
   readonly print: (line: string) => void;
@@ -29,7 +29,7 @@ export interface ExploreEnd {
   readonly document: object;
 }
 
-/** Explores, or lets the user walk. The first Ctrl-C ends it with what was seen so far. */
+/** Explores the model, or steps through it interactively. The first Ctrl-C stops with a partial result. */
 export async function exploreSession(flags: ExploreFlags, view: ExploreView): Promise<ExploreEnd> {
   const { model, about } = modelOf(flags);
   const options = exploreOptionsOf(flags, memoryMb(flags.memory));

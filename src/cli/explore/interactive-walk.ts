@@ -1,4 +1,4 @@
-/** `hermes explore --step`: shows the state and the possible steps, and asks for the number of the next one. */
+/** Implements `hermes explore --step`, which shows the state and the enabled steps and prompts for the next one. */
 import { createInterface } from 'node:readline';
 import { UserError } from '../../base/user-error.ts';
 import { drawText } from '../../base/diagram/draw-text.ts';
@@ -7,25 +7,28 @@ import type { Space } from '../../kv/explore/space.ts';
 
 export interface WalkOptions {
   readonly path: readonly number[];
-  /** The command that leads back to this state, without its path. */
+  /** The command that starts this session, without `--path`. */
   readonly again: string;
   readonly print: (line: string) => void;
-  /** Shows a prompt, without a line break. */
+  /** Shows a prompt without a line break. */
   readonly ask: (prompt: string) => void;
   readonly input: NodeJS.ReadableStream & { readonly isTTY?: boolean };
 }
 
 const PROMPT = 'number, b(ack), d(iagram), q(uit) > ';
 
-/** Reads `1,4,2`. Throws a `UserError`. */
+/** Parses a list of step numbers such as `1,4,2`. */
 export function pathOf(text: string | undefined): readonly number[] {
   if (text === undefined || text === '') return [];
   const numbers = text.split(',').map(Number);
   if (numbers.every((n) => Number.isInteger(n) && n > 0)) return numbers;
-  throw new UserError(`--path ${text} is no list of steps.`, 'Write the numbers: --path 1,4,2');
+  throw new UserError(
+    `Invalid --path "${text}": expected a list of step numbers.`,
+    'For example: --path 1,4,2',
+  );
 }
 
-/** Ends at the end of the input, or with `q`. Without a terminal it only shows the state at the end of the path. */
+/** Runs until `q` or the end of the input. Without a terminal, it only shows the state at the end of the path. */
 export async function walkInteractively(space: Space, options: WalkOptions): Promise<Walk> {
   const walk = new Walk(space);
   for (const number of options.path)
@@ -49,7 +52,7 @@ export async function walkInteractively(space: Space, options: WalkOptions): Pro
 function act(walk: Walk, word: string, options: WalkOptions): void {
   if (word === 'd') options.print(drawText(walk.events(), { clock: 'steps' }));
   else if (word === 'b' ? walk.back() : walk.take(Number(word))) show(walk, options);
-  else options.print(word === 'b' ? 'this is the start' : `there is no step ${word}`);
+  else options.print(word === 'b' ? 'this is the initial state' : `there is no step ${word}`);
 }
 
 function show(walk: Walk, options: WalkOptions): void {
@@ -61,7 +64,7 @@ function show(walk: Walk, options: WalkOptions): void {
   for (const [i, step] of walk.steps().entries())
     options.print(`${String(i + 1).padStart(4)}  ${step}`);
   options.print('');
-  options.print(`  here again: ${lineOf(walk, options)}`);
+  options.print(`  return here with: ${lineOf(walk, options)}`);
 }
 
 function lineOf(walk: Walk, { again }: WalkOptions): string {

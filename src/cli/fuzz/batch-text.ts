@@ -1,4 +1,4 @@
-/** A batch of seeds in text: its progress and its results. */
+/** Formats the progress and the results of a batch of seeds. */
 import { count, duration, plural } from '../../base/figures.ts';
 import { leftText, msLeft } from '../../base/time-left.ts';
 import { signOf } from '../../report/verdict-sign.ts';
@@ -6,10 +6,12 @@ import type { RunOutcome } from '../../harness/runner/results.ts';
 import type { SimulatedBatch } from '../../kv/simulate/simulated-batch.ts';
 import type { SimulatedTotals } from '../../kv/simulate/simulated-sums.ts';
 
-/** The most seeds without a verdict that are named. */
+/** The maximum number of unknown seeds that are listed. */
 const MOST_UNKNOWN = 5;
 
-/** `132 of 500 seeds  61 seeds/s  84,000 operations/s  410,000 messages/s  2,310 s simulated`. */
+/**
+ * Formats a line such as `132 of 500 seeds 61 seeds/s 84,000 operations/s 410,000 messages/s 2,310 s simulated`.
+ */
 export function progressOf(sofar: SimulatedTotals): string {
   const { seeds, of, unknown, wallMs } = sofar;
   const left = leftText(msLeft(seeds, of, wallMs));
@@ -33,13 +35,13 @@ function rates({ seeds, operations, messages, simulatedNs, wallMs }: SimulatedTo
   ];
 }
 
-/** The results: the verdict, the effects of faults, the seeds without a verdict. */
+/** Summarizes the verdict, the faults that took effect and the unknown seeds. */
 export function summaryOf(batch: SimulatedBatch): string[] {
   const { seeds, totals, valid, interrupted, bitten, toothless } = batch;
   const faults = Object.entries(bitten).map(([kind, times]) => `${kind} ${count(times)}`);
   const good = totals.seeds - totals.unknown - (valid === false ? 1 : 0);
   return [
-    `${signOf(valid).sign} ${count(good)} of ${plural(totals.seeds, 'seed')} valid${interrupted ? ', ended on request' : ''}, ${plural(totals.operations, 'operation')}, ${plural(totals.messages, 'message')}, ${duration(totals.simulatedNs / 1e6)} simulated in ${duration(totals.wallMs)} on ${plural(totals.workers, 'core')}`,
+    `${signOf(valid).sign} ${count(good)} of ${plural(totals.seeds, 'seed')} valid${interrupted ? ' (interrupted)' : ''}, ${plural(totals.operations, 'operation')}, ${plural(totals.messages, 'message')}, ${duration(totals.simulatedNs / 1e6)} simulated in ${duration(totals.wallMs)} on ${plural(totals.workers, 'core')}`,
     `  faults       ${faults.join(', ') || 'none'}`,
     ...seeds
       .filter((seed) => seed.valid === 'unknown')
@@ -50,22 +52,21 @@ export function summaryOf(batch: SimulatedBatch): string[] {
   ];
 }
 
-/** `kill, clock never had an effect (--allow-missing-faults)`. */
 function neverBit(toothless: readonly string[]): string {
-  return `${toothless.join(', ')} never had an effect (--allow-missing-faults)`;
+  return `${toothless.join(', ')} never took effect (--allow-missing-faults permits this)`;
 }
 
-/** For real runs that are all valid, although a kind of fault had no effect in any; else empty. */
+/** Explains why a batch of valid runs is unknown, if a kind of fault took effect in none of them. */
 export function toothlessLines(toothless: readonly string[], runs: number): string[] {
   return toothless.length === 0
     ? []
     : [`? unknown   in ${plural(runs, 'run')} ${neverBit(toothless)}`];
 }
 
-/** An invalid seed without a recorded run. */
+/** Describes an invalid seed whose run was not recorded. */
 export function unrecordedLines({ anomalies, again }: RunOutcome): string[] {
   return [
     ...anomalies.map(({ type, why }) => `✘ invalid   ${type}: ${why}`),
-    `  again        ${again}`,
+    `  repeat       ${again}`,
   ];
 }

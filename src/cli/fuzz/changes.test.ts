@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { changesOf } from './changes.ts';
 import { PLAN, progress } from './progress.case.ts';
 
-test('each fault and each change of a node is told once', () => {
+test("reports each fault and each change of a node's state once", () => {
   const changes = changesOf(PLAN);
   expect(changes(progress())).toEqual([
     '  0.0 s  begins  partition one {n1 n2 | n3}',

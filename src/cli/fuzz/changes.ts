@@ -1,9 +1,9 @@
-/** What `--verbose` adds to the plain view: a line for each fault and each change of a node's state. */
+/** The lines that `--verbose` adds to the plain view: one for each fault and each change of a node's state. */
 import type { Progress } from '../../harness/runner/driven.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
 import { recordText } from './plain-view.ts';
 
-/** A function that gets the progress again and again and returns what is new each time. */
+/** Returns a function that is polled with the current progress and returns the changes since its last call. */
 export function changesOf(plan: Plan): (progress: Progress) => string[] {
   const known = new Map<string, string>();
   return (progress) => {
@@ -13,8 +13,8 @@ export function changesOf(plan: Plan): (progress: Progress) => string[] {
       return [
         ...(startNs === undefined
           ? []
-          : [[`begin ${fault.id}`, startNs, `begins  ${text}`] as const]),
-        ...(endNs === undefined ? [] : [[`end ${fault.id}`, endNs, `ends    ${text}`] as const]),
+          : [[`begin ${fault.id}`, startNs, `start   ${text}`] as const]),
+        ...(endNs === undefined ? [] : [[`end ${fault.id}`, endNs, `end     ${text}`] as const]),
       ];
     });
     const nodes = [...progress.status].map(([node, status]) => {

@@ -1,4 +1,3 @@
-/** The flags of `hermes fuzz`. */
 import { Flags, type Parsed } from '../oclif.ts';
 
 /** These flags conflict with `--cluster`, because they were fixed when that cluster was started. */
@@ -41,7 +40,7 @@ export const FUZZ_FLAGS = {
     }),
     client: Flags.string({
       description:
-        "send requests through this program instead of the target's client (see docs/guides/targets.md)",
+        "send requests through this program instead of the target's client (see docs/targets.md)",
     }),
   }),
   ...group('CLUSTER', {
@@ -207,7 +206,8 @@ export const FUZZ_FLAGS = {
       default: true,
       description: "write report.html to the run's directory",
     }),
-    figure: Flags.boolean({
+    chart: Flags.boolean({
+      aliases: ['figure'],
       allowNo: true,
       default: true,
       description: "write throughput.svg to the run's directory",

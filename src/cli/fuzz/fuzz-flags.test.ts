@@ -6,12 +6,12 @@ import { requestOf, sessionOptionsOf } from './fuzz-flags.ts';
 const NONE: FuzzFlags = { runs: 1, store: 'histories' };
 const wrong = (flags: Partial<FuzzFlags>) => () => requestOf({ ...NONE, ...flags });
 
-test('flags that were not given leave their place in the request open', () => {
+test('leaves omitted flags undefined in the request', () => {
   const given = Object.entries(requestOf(NONE)).filter(([, value]) => value !== undefined);
   expect(given).toEqual([]);
 });
 
-test('each flag finds its place, lists are split at commas', () => {
+test('maps each flag to its field, and splits lists at commas', () => {
   const request = requestOf({
     ...NONE,
     nodes: '5',
@@ -35,19 +35,21 @@ test('each flag finds its place, lists are split at commas', () => {
   });
 });
 
-test('nodes are a number or names', () => {
+test('accepts a node count or node names', () => {
   expect(requestOf({ ...NONE, nodes: 'n1,n3' }).nodes).toEqual(['n1', 'n3']);
   expect(requestOf({ ...NONE, node: ['n1', 'n2,n3'] }).nodes).toEqual(['n1', 'n2', 'n3']);
   expect(requestOf({ ...NONE, node: [] }).nodes).toBeUndefined();
 });
 
-test('what is no number is refused by name', () => {
+test('names the flag when rejecting a non-numeric value', () => {
   for (const text of ['soon', '', ' ', 'NaN', 'Infinity'])
     expect(wrong({ 'nemesis-interval': text })).toThrow(UserError);
-  expect(wrong({ 'time-scale': 'fast' })).toThrow('--time-scale fast is no number.');
+  expect(wrong({ 'time-scale': 'fast' })).toThrow(
+    'Invalid --time-scale "fast": expected a number.',
+  );
 });
 
-test('what the session is told: what to keep, how to check', () => {
+test('passes the keep and check flags to the session', () => {
   expect(sessionOptionsOf(NONE)).toMatchObject({ keep: 'never', allowMissingFaults: false });
   expect(sessionOptionsOf({ ...NONE, keep: true, 'keep-on-failure': true }).keep).toBe('always');
   expect(sessionOptionsOf({ ...NONE, 'keep-on-failure': true }).keep).toBe('on-failure');

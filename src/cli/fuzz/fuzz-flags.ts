@@ -1,4 +1,4 @@
-/** Turns the flags of `hermes fuzz` into a request for plans and options of the session. */
+/** Converts the flags of `hermes fuzz` to a plan request and session options. */
 import { UserError } from '../../base/user-error.ts';
 import { hostNames } from '../../harness/cluster/hosts/host-names.ts';
 import { pageOfRun } from '../../report/html/run-page.ts';
@@ -9,7 +9,7 @@ import { parseShard } from '../../harness/plan/shard.ts';
 import type { FuzzFlags } from './flags.ts';
 import type { SessionOptions } from './fuzz-session.ts';
 
-/** Throws a `UserError` for a text that is no number. */
+/** Throws a `UserError` if a numeric flag is not a number. */
 export function requestOf(flags: FuzzFlags): PlanRequest {
   const typed = Object.entries(FLAGS).map(([field, flag]) => [field, flags[flag]]);
   return {
@@ -23,7 +23,7 @@ export function requestOf(flags: FuzzFlags): PlanRequest {
   };
 }
 
-/** The options of the session that come from flags. Throws a `UserError` for a wrong pattern. */
+/** Throws a `UserError` if a log pattern is invalid. */
 export function sessionOptionsOf(flags: FuzzFlags) {
   patternsOf(flags['log-pattern']);
   const keep =
@@ -41,7 +41,7 @@ export function sessionOptionsOf(flags: FuzzFlags) {
     logPatterns: flags['log-pattern'],
     junit: flags.junit,
     trace: flags.trace,
-    draw: flags.figure ? runFigure : undefined,
+    draw: flags.chart ? runFigure : undefined,
     page: flags.report ? pageOfRun : undefined,
   } satisfies Partial<SessionOptions>;
 }
@@ -56,5 +56,8 @@ function numberOf(flag: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   const x = Number(text);
   if (text.trim() !== '' && Number.isFinite(x)) return x;
-  throw new UserError(`--${flag} ${text} is no number.`, `An example: --${flag} 1.5.`);
+  throw new UserError(
+    `Invalid --${flag} "${text}": expected a number.`,
+    `For example: --${flag} 1.5`,
+  );
 }

@@ -1,4 +1,4 @@
-/** `hermes fuzz` from parsed flags to printed verdicts: prepares the runs, shows their progress, prints the results. */
+/** Runs `hermes fuzz` with parsed flags: prepares the runs, shows their progress and prints the results. */
 import { randomInt } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -41,19 +41,18 @@ export interface SessionOptions extends Pick<
 > {
   readonly request: PlanRequest;
   readonly seed: number | undefined;
-  /** `a..b`; instead of `seed` and `runs`. */
+  /** A range `a..b`, which replaces `seed` and `runs`. */
   readonly seeds: string | undefined;
-  /** Only this part of the seeds is run. */
+  /** The part of the seeds to run. */
   readonly shard: Shard | undefined;
   readonly runs: number;
   readonly junit: string | undefined;
-  /** True: nothing is printed, and only the returned result counts (`--json`). */
+  /** Suppresses all text output, for `--json`. */
   readonly quiet: boolean;
-  /** What is printed beside the result: no progress, the usual, or a line for each step. */
-  readonly told: 'little' | 'usual' | 'much';
-  /** A line of the result: stdout. */
+  readonly told: 'quiet' | 'normal' | 'verbose';
+  /** Prints a line of the result on stdout. */
   print(line: string): void;
-  /** A line of progress: stderr. */
+  /** Prints a line of progress on stderr. */
   note(line: string): void;
 }
 
@@ -62,7 +61,7 @@ export interface Batch extends RecordedBatch {
   readonly simulated?: SimulatedBatch;
 }
 
-/** `--print-plan`: prints the plan of the first seed and starts nothing. */
+/** Prints the plan of the first seed without starting anything (`--print-plan`). */
 export async function printPlan(
   options: Pick<SessionOptions, 'request' | 'seed' | 'seeds' | 'shard' | 'print'>,
 ): Promise<Plan> {
@@ -75,7 +74,7 @@ export async function printPlan(
   return plan;
 }
 
-/** Runs everything. Throws `EndedBySignal` where a signal ended it before a verdict. */
+/** Runs all seeds. Throws `EndedBySignal` if a signal arrives before there is a verdict. */
 export async function fuzzSession(options: SessionOptions): Promise<Batch> {
   const { all, own: seeds } = seedsFor(options);
   const several = all.length > 1;
@@ -85,7 +84,7 @@ export async function fuzzSession(options: SessionOptions): Promise<Batch> {
   let view: View | undefined;
   using signals = listenToSignals(() =>
     (view?.say ?? options.note)(
-      'finishing: the history so far is judged (Ctrl-C again: clean up now)',
+      'stopping: checking the history so far (press Ctrl-C again to skip the check)',
     ),
   );
   try {
@@ -140,13 +139,13 @@ export async function fuzzSession(options: SessionOptions): Promise<Batch> {
 async function finish(options: SessionOptions, batch: Batch): Promise<void> {
   const { junit, note, print, quiet, told } = options;
   const last = batch.runs.at(-1);
-  const brief = told === 'little' && last?.verdict.valid === true;
+  const brief = told === 'quiet' && last?.verdict.valid === true;
   if (last !== undefined && !quiet)
     print(
       brief
         ? formatRunLine(last)
         : formatRun(last, {
-            verbose: told === 'much',
+            verbose: told === 'verbose',
             suggestion: await failureLine(options, last),
           }),
     );
@@ -159,7 +158,7 @@ async function finish(options: SessionOptions, batch: Batch): Promise<void> {
   for (const failed of attempts.failed) note(`warning: ${failed}`);
 }
 
-/** The runs as text, for `hermes merge`, which has only the document of a shard. */
+/** Renders the runs for `hermes merge`, which sees only the shard's JSON document. */
 function wordsOf({ runs }: Batch): Pick<ShardInfo, 'lines' | 'text'> {
   const last = runs.at(-1);
   return {
@@ -168,7 +167,7 @@ function wordsOf({ runs }: Batch): Pick<ShardInfo, 'lines' | 'text'> {
   };
 }
 
-/** The seeds of the whole batch, and those that are run here. */
+/** Returns the seeds of the whole batch and those of this shard. */
 function seedsFor(
   options: Pick<SessionOptions, 'seeds' | 'seed' | 'runs' | 'shard'>,
 ): Record<'all' | 'own', readonly number[]> {
@@ -177,13 +176,13 @@ function seedsFor(
   return { all, own: shard === undefined ? all : seedsOfShard(all, shard) };
 }
 
-/** The seeds of a simulated batch that are run again to be recorded: the one that ended it. */
+/** Returns the invalid seed that ended a simulated batch, which is run again to record it. */
 function toRecord({ seeds }: SimulatedBatch): number[] {
   const last = seeds.at(-1);
   return last?.valid === false ? [last.seed] : [];
 }
 
-/** Called when the failed seed could not be run again to be recorded. Its verdict stands. */
+/** Reports a failed seed that could not be recorded. Its verdict still stands. */
 function unrecorded(
   error: unknown,
   { seeds }: SimulatedBatch,
@@ -199,38 +198,38 @@ function unrecorded(
 }
 
 /**
- * True: no progress is shown, since only the result is wanted. A shard shows it even with `--json`: it runs for long,
- * and its document goes to a file.
+ * Whether to hide progress. A shard shows it even with `--json`, because it runs for a long time and its output goes to
+ * a file.
  */
 function isSilent({ quiet, told, shard }: SessionOptions): boolean {
-  return told === 'little' || (quiet && shard === undefined);
+  return told === 'quiet' || (quiet && shard === undefined);
 }
 
-/** A view that is redrawn on a terminal; plain lines elsewhere. */
+/** Chooses the live view on a terminal and plain lines elsewhere. */
 async function viewOf(options: SessionOptions): Promise<() => View> {
   if (isSilent(options)) return () => ({ close: () => undefined });
-  if (options.told === 'much') return () => plainView(options.note, changesOf);
+  if (options.told === 'verbose') return () => plainView(options.note, changesOf);
   const terminal =
     !options.quiet &&
     process.stdout.isTTY &&
     process.stdin.isTTY &&
     !process.env['CI'] &&
     process.env['TERM'] !== 'dumb';
-  // Run from the sources, Node cannot load JSX.
+  // Node cannot load JSX when it runs from source.
   if (!terminal || import.meta.url.endsWith('.ts')) return () => plainView(options.note);
   const { liveView } = await import('./live-view.tsx');
   return liveView;
 }
 
-/** A random seed, small enough to be typed. */
+/** Returns a random seed that is short enough to type. */
 function freshSeed(): number {
   return randomInt(1, 10_000_000);
 }
 
-/** A planted bug that nearly every run shows. */
+/** An injectable bug that almost every run exposes. */
 const TELLING_BUG = 'read-while-invalid';
 
-/** A command that shows a failure; only after the first valid run in this store. */
+/** Suggests a command that fails, but only after the first valid run in this store. */
 async function failureLine(
   { request, store }: SessionOptions,
   last: FuzzResult,
@@ -241,7 +240,7 @@ async function failureLine(
   return `hermes fuzz --bug ${TELLING_BUG}`;
 }
 
-/** How many runs in the store were valid; stops counting at two. */
+/** Counts the valid runs in the store, up to two. */
 async function validRuns(store: string): Promise<number> {
   let valid = 0;
   for (const run of await runsIn(store)) {

@@ -1,15 +1,15 @@
-/** The first line of a run: its seed, which repeats it, and what is run. */
 import { count, plural } from '../../base/figures.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
 
-/** `hermes fuzz · seed 7 · hermes, 5 nodes, netns · rmw on 10 keys · 5 clients, 2,000 operations`. */
+/**
+ * Formats the first line of a run, such as `hermes fuzz · seed 7 · hermes, 5 nodes, netns · rmw on 10 keys · 5 clients,
+ * 2,000 operations`.
+ */
 export function headline(plan: Plan, seeds = `seed ${plan.seed}`): string {
   const { workload, clients } = plan;
   const system = plan.bugs.length > 0 ? `${plan.system} with ${plan.bugs.join(', ')}` : plan.system;
   const limit =
-    plan.ops >= 1_000_000
-      ? 'as many operations as there is time for'
-      : `${count(plan.ops)} operations`;
+    plan.ops >= 1_000_000 ? 'operations until the time limit' : `${count(plan.ops)} operations`;
   return [
     'hermes fuzz',
     seeds,

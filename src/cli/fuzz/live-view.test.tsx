@@ -21,11 +21,11 @@ function frameOf(state: Partial<LiveState>): string {
   return frame;
 }
 
-test('before the plan is known nothing is drawn', () => {
+test('renders nothing before the plan is known', () => {
   expect(frameOf({ plan: undefined })).toBe('');
 });
 
-test('a line per node, with what is being done to it', () => {
+test('shows each node with the fault that affects it', () => {
   const frame = frameOf({ look: progress });
   expect(frame).toMatch(/n1 +serving +epoch 3 +lease 340 ms/);
   expect(frame).toMatch(/n3 +cut /);
@@ -35,7 +35,7 @@ test('a line per node, with what is being done to it', () => {
   expect(frame).toMatch(/faults +partition one \{n1 n2 \| n3\} 1\.5 s left · 1 of 2 done/);
 });
 
-test('a protocol with facts of its own tells them', () => {
+test('shows protocol-specific status', () => {
   const status = new Map([
     ['n1', { state: 'serving', epoch: 0, leaseLeftUs: null, facts: { term: 3, commit: 120 } }],
   ]) as unknown as ReturnType<typeof progress>['status'];
@@ -43,7 +43,7 @@ test('a protocol with facts of its own tells them', () => {
   expect(frame).toMatch(/n1 .* term 3, commit 120 +/);
 });
 
-test('a node that was killed, one that copies, one without a lease', () => {
+test('shows killed, joining and leaseless nodes', () => {
   const looked = progress();
   const [, cut] = looked.faults;
   if (cut === undefined) throw new Error('there is no fault to copy');
@@ -68,14 +68,14 @@ test('a node that was killed, one that copies, one without a lease', () => {
   expect(back).toMatch(/n2 +joining 61 %/);
 });
 
-test('of a foreign system no epoch and no lease is shown', () => {
+test('omits the epoch and lease for a third-party system', () => {
   const frame = frameOf({ look: progress, plan: { ...PLAN, protocol: '' } });
   expect(frame).toMatch(/n1 +360 op\/s/);
   expect(frame).toMatch(/n3 +cut /);
   expect(frame).not.toMatch(/epoch|lease|serving/);
 });
 
-test('a remark stands below the run', () => {
+test('shows a message below the run', () => {
   expect(frameOf({ look: progress, said: 'finishing' })).toMatch(/done\n(.*\n)*  finishing$/);
 });
 
@@ -84,7 +84,7 @@ test('no line is wider than 80 columns', () => {
   for (const line of frame.split('\n').slice(2)) expect(line.length).toBeLessThanOrEqual(80);
 });
 
-test('rates are counted over half a second at least, with a bar each', () => {
+test('averages rates over at least half a second and draws a bar for each', () => {
   const rates = new Rates();
   const at = (timeNs: number, n: number) => ({
     timeNs,

@@ -1,7 +1,4 @@
-/**
- * A view of the running test on a terminal, redrawn ten times a second at most: a line for each node with its state and
- * rate, outcomes, latencies, faults.
- */
+/** The live terminal view of a run: each node's state and rate, the outcomes, the latencies and the faults. */
 import { Box, render, Static, Text } from 'ink';
 import { useEffect, useState } from 'react';
 import { count, duration } from '../../base/figures.ts';
@@ -29,7 +26,7 @@ import { Rates } from './rates.ts';
 
 const REDRAW_MS = 100;
 
-/** Width of the drawing: that of the terminal, 80 at most. */
+/** Returns the terminal's width, up to 80 columns. */
 function columns(): number {
   return Math.min(80, process.stderr.columns || 80);
 }
@@ -40,7 +37,7 @@ interface ShownStep {
   readonly endedMs: number | undefined;
 }
 
-/** What the drawing shows. The observer changes it in place. */
+/** The state that is rendered. The observer mutates it. */
 export interface LiveState {
   plan: Plan | undefined;
   warnings: readonly string[];
@@ -51,7 +48,7 @@ export interface LiveState {
   readonly rates: Rates;
 }
 
-/** Draws on stderr, so that stdout carries the result alone. */
+/** Renders to stderr, so that stdout carries only the result. */
 export function liveView(): View {
   const state: LiveState = {
     plan: undefined,
@@ -89,7 +86,6 @@ export function liveView(): View {
   };
 }
 
-/** The whole screen. */
 export function Live({ state }: { readonly state: LiveState }) {
   const [, setTurn] = useState(0);
   useEffect(() => {
@@ -120,12 +116,12 @@ export function Live({ state }: { readonly state: LiveState }) {
       ))}
       {progress !== undefined && <Running plan={plan} progress={progress} rates={rates} />}
       {said !== undefined && <Text>{folded(`  ${said}`)}</Text>}
-      {checking && <Text>{'  checking what was recorded'}</Text>}
+      {checking && <Text>{'  checking the history'}</Text>}
     </Box>
   );
 }
 
-/** Breaks lines here, since Ink would ignore their indentation and break commands. */
+/** Wraps the text itself, because Ink would drop the indentation and split commands. */
 function folded(text: string): string {
   return fold(pasteable(text), columns());
 }
@@ -170,7 +166,7 @@ function Running({ plan, progress, rates }: RunningProps) {
         <Text key={f} wrap="truncate">{`  ${f.padEnd(10)}  ${latencyText(latency)}`}</Text>
       ))}
       <Text wrap="truncate">{`  faults      ${faultsText(plan, progress, done)}`}</Text>
-      {followed !== undefined && <Text wrap="truncate">{`  so far      ${followed}`}</Text>}
+      {followed !== undefined && <Text wrap="truncate">{`  online      ${followed}`}</Text>}
       {progress.violation !== undefined && (
         <Box marginTop={1}>
           <Text color="red">{folded(violationText(progress.violation))}</Text>
@@ -199,7 +195,7 @@ function faultsText(plan: Plan, progress: Progress, done: number): string {
 function NodeLine({ node, plan, progress, rates }: RunningProps & { readonly node: NodeName }) {
   const status = progress.status.get(node);
   const struck = struckBy(node, progress);
-  // Foreign systems report no state.
+  // Third-party systems do not report their state.
   const foreign = plan.protocol === '';
   const words = [
     node.padEnd(4),
@@ -215,12 +211,12 @@ function NodeLine({ node, plan, progress, rates }: RunningProps & { readonly nod
   );
 }
 
-/** True: the protocol reports facts of its own. A silent node then leaves their place empty. */
+/** Whether the protocol reports its own status fields. If so, their column stays blank for an unresponsive node. */
 function hasFacts({ status }: Progress): boolean {
   return [...status.values()].some((said) => said?.facts !== undefined);
 }
 
-/** What a node reports beside its state, as far as there is room: facts of its protocol, or view and lease. */
+/** Returns the protocol's status fields, or else the epoch and lease, as far as they fit. */
 function ownWords(status: NodeStatus | undefined, isTold: boolean): string[] {
   if (columns() < 54) return [];
   const wide = columns() >= 68;
@@ -230,17 +226,17 @@ function ownWords(status: NodeStatus | undefined, isTold: boolean): string[] {
   return wide ? [epoch, leaseText(status).padEnd(13)] : [epoch];
 }
 
-/** The state of a node; while it copies the data, with its progress. */
+/** Returns the node's state, with the progress of its state transfer while it is joining. */
 function stateText(status: NodeStatus | undefined): string {
   const { state = 'silent', transfer } = status ?? {};
   if (state !== 'joining' || transfer === undefined || transfer.of === 0) return state;
   return `${state} ${Math.min(100, Math.floor((100 * transfer.keys) / transfer.of))} %`;
 }
 
-/** Names for nodes whose process a fault has stopped. */
+/** The state shown for a node whose process a fault has stopped. */
 const TAKEN: Readonly<Partial<Record<FaultKind, string>>> = { pause: 'paused', kill: 'killed' };
 
-/** The fault that strikes a node, in a word. `cut`: it cannot reach a majority, itself included. */
+/** Names the fault that affects a node. `cut` means that the node cannot reach a majority. */
 function struckBy(node: NodeName, progress: Progress): string | undefined {
   for (const { fault, nodes, links } of activeFaults(progress)) {
     const own = links.filter((link) => link.includes(node));

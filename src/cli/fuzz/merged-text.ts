@@ -1,9 +1,9 @@
-/** Joined shards as text: what one process would have printed, and what is odd about the shards. */
+/** Formats merged shards as a single process would have, followed by any problems with the shards. */
 import { count, plural } from '../../base/figures.ts';
 import type { MergedBatch } from '../merge/merge-shards.ts';
 import { summaryOf, toothlessLines, unrecordedLines } from './batch-text.ts';
 
-/** The most parts and seeds that are named one by one. */
+/** The maximum number of shards or seeds that are listed. */
 const SHOWN = 5;
 
 export function mergedLines(merged: MergedBatch): string[] {
@@ -16,7 +16,7 @@ export function mergedLines(merged: MergedBatch): string[] {
   ];
 }
 
-/** The recorded runs. The last one is shown in full, unless it is valid and shards are missing. */
+/** Lists the recorded runs. The last one is shown in full, unless it is valid and shards are missing. */
 function recordedLines({ results, valid, missing, lines, text }: MergedBatch): string[] {
   const last = results.at(-1);
   if (last?.valid === true && missing.length > 0) return [...lines];
@@ -24,7 +24,7 @@ function recordedLines({ results, valid, missing, lines, text }: MergedBatch): s
   return valid === false && last !== undefined ? unrecordedLines(last) : [];
 }
 
-/** What `--json` prints: the document of the batch, and what was joined. */
+/** Returns the `--json` document: that of the batch, plus a list of the shards. */
 export function mergedDocument(merged: MergedBatch): object {
   const { valid, toothless, results, simulated, also, shards, missing, leftOut } = merged;
   const { seeds: _, ...sums } = simulated ?? { seeds: [] };
@@ -56,8 +56,8 @@ function oddLines({ also, missing, leftOut, shards }: MergedBatch): string[] {
       ? []
       : [
           `? unknown   ${plural(missing.length, 'shard')} missing: ${named(missing)}`,
-          `  the first    ${again} --shard ${first} --json > shard-${first.split('/')[0]}.json`,
+          `  run with     ${again} --shard ${first} --json > shard-${first.split('/')[0]}.json`,
         ]),
-    ...leftOut.map(({ file, why }) => `  left out     ${file} ${why}`),
+    ...leftOut.map(({ file, why }) => `  ignored      ${file} ${why}`),
   ];
 }

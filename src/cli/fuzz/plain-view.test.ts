@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { plainView, progressLine, runLeftMs, violationText } from './plain-view.ts';
 import { PLAN, progress } from './progress.case.ts';
 
-test('a line of progress: time, operations, outcomes, the faults that are on', () => {
+test('a progress line shows the time, operations, outcomes and active faults', () => {
   expect(progressLine(PLAN, progress())).toBe(
     '  1.5 s  600 of 2,000, about 4 s left  ok 540  mismatch 0  fail 60  info 0  partition one {n1 n2 | n3}',
   );
@@ -18,17 +18,17 @@ const SEEN = {
   stopped: false,
 } as const;
 
-test('a violation is told at once, with what can be done; from then on the run is invalid', () => {
+test('reports a violation immediately, and shows the run as invalid from then on', () => {
   const lines: string[] = [];
   plainView((line) => lines.push(line)).onViolation?.(SEEN);
   expect(lines).toEqual([
-    '  ✘ invalid since 1.2 s: no order explains the read of key 2 by process 6 on n2\n    The run goes on. Ctrl-C ends it now and shows why.',
+    '  ✘ invalid since 1.2 s: no order explains the read of key 2 by process 6 on n2\n    The run continues. Press Ctrl-C to stop it and see the evidence.',
   ]);
-  expect(violationText({ ...SEEN, stopped: true })).toContain('No further operation begins');
+  expect(violationText({ ...SEEN, stopped: true })).toContain('No further operations start');
   expect(progressLine(PLAN, { ...progress(), violation: SEEN })).toContain('  invalid since 1.2 s');
 });
 
-test('no more time is left than the plan gives; faults may outlast the operations', () => {
+test("caps the remaining time at the plan's limit, and allows faults to outlast the operations", () => {
   const looked = progress();
   expect(runLeftMs(PLAN, looked)).toBe(3500);
   expect(runLeftMs({ ...PLAN, timeLimitMs: 2000 }, looked)).toBe(500);
@@ -37,15 +37,15 @@ test('no more time is left than the plan gives; faults may outlast the operation
   expect(runLeftMs(PLAN, { ...looked, phase: 'reading' })).toBeUndefined();
 });
 
-test('how far the check is that goes along', () => {
+test('shows the progress of the online check', () => {
   const followed = { judged: 1200, waiting: 0, left: 0 };
   expect(progressLine(PLAN, { ...progress(), followed })).toContain('  checked 1,200 events  ');
   expect(
     progressLine(PLAN, { ...progress(), followed: { ...followed, waiting: 7, left: 2 } }),
-  ).toContain('  checked 1,200 events, 7 wait, 2 keys at the end  ');
+  ).toContain('  checked 1,200 events, 7 pending, 2 keys deferred  ');
 });
 
-test('the seed comes first; steps with their times; a line every few seconds until the check', () => {
+test('prints the seed, the timed set-up steps, and then periodic progress until the check', () => {
   vi.useFakeTimers();
   const lines: string[] = [];
   const view = plainView((line) => lines.push(line));

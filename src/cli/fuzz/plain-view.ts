@@ -1,6 +1,6 @@
 /**
- * Progress without a terminal: a line for each step, and one every few seconds while the run goes on. All of it goes to
- * stderr; stdout has only the result.
+ * Prints progress without a terminal: a line for each set-up step, then one every few seconds. It all goes to stderr,
+ * so that stdout carries only the result.
  */
 import { count, duration, plural } from '../../base/figures.ts';
 import { leftText, msLeft } from '../../base/time-left.ts';
@@ -16,15 +16,15 @@ import { headline } from './headline.ts';
 const EVERY_MS = 3000;
 const NEWS_MS = 100;
 
-/** A view of one run: an observer, and a way to end it. */
+/** An observer that displays one run. */
 export interface View extends FuzzObserver {
-  /** Shows a remark within the drawing; absent: other lines do not disturb the view. */
+  /** Shows a message inside the view. A view that tolerates other output does not need this. */
   say?(line: string): void;
-  /** Ends the view. May be called again. */
+  /** Closes the view. It is safe to call this more than once. */
   close(): void;
 }
 
-/** A view that prints by `write`, which gets lines without their ends. `newsOf`: further lines, as things happen. */
+/** `write` receives lines without a line break. `newsOf` supplies additional lines as events occur. */
 export function plainView(
   write: (line: string) => void,
   newsOf?: (plan: Plan) => (progress: Progress) => readonly string[],
@@ -62,12 +62,13 @@ export function plainView(
   };
 }
 
-/** A warning about the plan, below its headline. */
 export function warningLine(warning: string): string {
   return `  warning ${warning}`;
 }
 
-/** `  6.0 s  1,204 of 2,000  ok 1,086  mismatch 94  fail 9  info 15  partition one {n1 | n2 n3}`. */
+/**
+ * Formats a line such as ` 6.0 s 1,204 of 2,000 ok 1,086 mismatch 94 fail 9 info 15 partition one {n1 | n2 n3}`.
+ */
 export function progressLine(plan: Plan, progress: Progress): string {
   const { tally } = progress;
   const on = activeFaults(progress).map((record) => recordText(record, plan));
@@ -83,7 +84,10 @@ export function progressLine(plan: Plan, progress: Progress): string {
   ].join('  ');
 }
 
-/** Time until the last operation and fault are over, ms. Undefined: not known yet, or they are over. */
+/**
+ * Estimates the milliseconds until the last operation and fault end. Returns undefined if that is not yet known or
+ * already past.
+ */
 export function runLeftMs(
   { ops, faults, timeLimitMs }: Plan,
   { phase, timeNs, tally }: Progress,
@@ -94,14 +98,14 @@ export function runLeftMs(
   return Math.min(Math.max(workMs, scheduleEndNs(faults) / 1e6 - nowMs), timeLimitMs - nowMs);
 }
 
-/** Two lines on a violation in a running test: what is wrong, and what can be done now. */
+/** Describes a violation in a running test and what happens next. */
 export function violationText({ invoke, key, timeNs, stopped }: SeenViolation): string {
   const { f, process, node } = invoke;
   const of = key === undefined ? '' : ` of key ${key}`;
   const on = node === undefined ? '' : ` on ${node}`;
   const next = stopped
-    ? 'No further operation begins; what was recorded is judged now.'
-    : 'The run goes on. Ctrl-C ends it now and shows why.';
+    ? 'No further operations start; the history is now checked.'
+    : 'The run continues. Press Ctrl-C to stop it and see the evidence.';
   return `  ✘ invalid since ${secondsOf(timeNs)}: no order explains the ${f}${of} by process ${process}${on}\n    ${next}`;
 }
 
@@ -109,32 +113,34 @@ function secondsOf(ns: number): string {
   return `${(ns / 1e9).toFixed(1)} s`;
 }
 
-/** Progress of the check that runs during the recording. Events that wait depend on operations that are open. */
+/** Describes the progress of the online check. Pending events depend on operations that are still in flight. */
 export function followedText({ followed, violation }: Progress): string | undefined {
   if (violation !== undefined) return `invalid since ${secondsOf(violation.timeNs)}`;
   if (followed === undefined) return undefined;
   const { judged, waiting, left } = followed;
-  const behind = waiting === 0 ? '' : `, ${count(waiting)} wait`;
-  return `checked ${count(judged)} events${behind}${left === 0 ? '' : `, ${plural(left, 'key')} at the end`}`;
+  const behind = waiting === 0 ? '' : `, ${count(waiting)} pending`;
+  return `checked ${count(judged)} events${behind}${left === 0 ? '' : `, ${plural(left, 'key')} deferred`}`;
 }
 
-/** A fault as it was carried out. */
+/** Describes a fault with the nodes and links that it actually affected. */
 export function recordText({ fault, nodes, links }: FaultRecord, plan: Plan): string {
   return faultText({ ...fault, nodes, links }, plan.nodes);
 }
 
-/** What a run does after its last operation. */
+/** The phases of a run after its last operation. */
 export const PHASES = {
   working: '',
-  healing: 'everything is healed',
+  healing: 'healing all faults',
   rejoining: 'waiting until every node serves',
   reading: 'reading every key on every node',
   writing: 'waiting until the cluster accepts a write',
-  comparing: 'comparing what the replicas hold',
+  comparing: 'comparing the replicas',
   done: 'done',
 } as const satisfies Record<Progress['phase'], string>;
 
-/** Faults that are on. A fault that was told to end is not, even if its nodes still recover. */
+/**
+ * Returns the active faults. A fault counts as ended once it is being healed, even if its nodes are still recovering.
+ */
 export function activeFaults({ faults }: Progress): Progress['faults'] {
   return faults.filter(({ startNs, endNs }) => startNs !== undefined && endNs === undefined);
 }

@@ -1,4 +1,4 @@
-/** A plan and a look at a run, for tests of what is drawn. */
+/** Fixtures for tests of the views. */
 import type { NodeStatus } from '../../base/operation.ts';
 import type { FaultRecord } from '../../harness/runner/nemesis-run.ts';
 import type { Progress } from '../../harness/runner/driven.ts';
@@ -48,7 +48,7 @@ const PARTITION: FaultRecord = {
 
 const SERVING = { state: 'serving', epoch: 3, leaseLeftUs: 340_000 } as unknown as NodeStatus;
 
-/** 1.5 s into a run of which a third is done, while n3 is cut off. */
+/** Returns the progress 1.5 s into a run that is one third done, with n3 partitioned. */
 export function progress(): Progress {
   const tally = new Tally();
   for (let i = 0; i < 600; i++) {

@@ -1,4 +1,4 @@
-/** Operations per second of each node over the last seconds, computed from a run's counters. */
+/** Computes each node's recent operations per second from a run's counters. */
 import type { NodeName } from '../../base/operation.ts';
 import type { Progress } from '../../harness/runner/driven.ts';
 
@@ -11,7 +11,7 @@ export class Rates {
   #counts = new Map<NodeName, number>();
   #timeNs = 0;
 
-  /** Reads the counters; ignored if it comes too soon after the last time. */
+  /** Samples the counters, unless the previous sample is too recent. */
   look({ timeNs, tally, status }: Pick<Progress, 'timeNs' | 'tally' | 'status'>): void {
     const tookNs = timeNs - this.#timeNs;
     if (tookNs < WINDOW_NS) return;
@@ -24,12 +24,12 @@ export class Rates {
     this.#timeNs = timeNs;
   }
 
-  /** The latest rate, whole operations per second. */
+  /** Returns the latest rate, rounded to whole operations per second. */
   of(node: NodeName): number {
     return Math.round(this.#history.get(node)?.at(-1) ?? 0);
   }
 
-  /** The last rates as a row of bars, in proportion to the highest of all nodes. */
+  /** Returns the recent rates as a sparkline, scaled to the highest rate of any node. */
   spark(node: NodeName): string {
     const top = Math.max(1, ...[...this.#history.values()].flat());
     const bars = (this.#history.get(node) ?? []).map(

@@ -1,26 +1,23 @@
-/**
- * The first Ctrl-C ends the run cleanly: what was recorded is judged. A second one, SIGTERM or SIGHUP cleans up at
- * once.
- */
+/** The first Ctrl-C stops the run and checks its history. A second one, SIGTERM or SIGHUP cleans up immediately. */
 import { constants } from 'node:os';
 import type { Stops } from '../../harness/runner/stops.ts';
 
 type SignalName = 'SIGINT' | 'SIGTERM' | 'SIGHUP';
 
-/** The reason of an abort: the program ends with 128 + the signal's number. */
+/** The abort reason after a signal. The program exits with 128 plus the signal number. */
 export class EndedBySignal extends Error {
   readonly exitCode: number;
   constructor(signal: SignalName) {
-    super(`ended by ${signal}`);
+    super(`terminated by ${signal}`);
     this.name = 'EndedBySignal';
     this.exitCode = 128 + constants.signals[signal];
   }
 }
 
-/** Once disposed of, signals have their default effects again. */
+/** Disposing of this restores the default signal handlers. */
 export interface Signals extends Stops, Disposable {}
 
-/** Listens to signals; calls `onInterrupt` at the first Ctrl-C. */
+/** Installs the signal handlers. `onInterrupt` is called on the first Ctrl-C. */
 export function listenToSignals(onInterrupt: () => void): Signals {
   const interrupt = new AbortController();
   const abort = new AbortController();

@@ -7,9 +7,9 @@ import { headline } from './headline.ts';
 import type { Signals } from './signals.ts';
 
 export interface SimulatedSessionOptions {
-  /** True: the results are not printed. */
+  /** Suppresses the results. */
   readonly quiet: boolean;
-  /** True: the progress is not printed. */
+  /** Suppresses the progress. */
   readonly silent: boolean;
   readonly allowMissingFaults: boolean;
   readonly logPatterns?: readonly string[] | undefined;
@@ -19,7 +19,6 @@ export interface SimulatedSessionOptions {
 
 const EVERY_MS = 2000;
 
-/** Runs the seeds, and prints the results. */
 export async function simulateSeeds(
   setup: TestSetup,
   seeds: readonly number[],

@@ -27,7 +27,7 @@ function infoOf(part: number, more: Partial<ShardInfo> = {}): ShardInfo {
 
 type Valid = SimulatedSeed['valid'];
 
-/** A simulated shard of four seeds, some of them with another verdict; `bitten` is what faults did there. */
+/** Returns a simulated shard of four seeds, with the given verdicts and effective faults. */
 function simulated(
   part: number,
   odd: Readonly<Record<number, Valid>> = {},
@@ -55,7 +55,7 @@ function simulated(
   };
 }
 
-test('a kind of fault that had an effect in one shard alone has had one', () => {
+test('counts a kind of fault as effective if it took effect in any shard', () => {
   const shards = [1, 2, 3].map((part) => simulated(part, {}, { kill: part === 2 ? 3 : 0 }));
   expect(shards.map(({ document }) => document.valid)).toEqual(['unknown', true, 'unknown']);
   expect(mergeShards(shards)).toMatchObject({
@@ -72,7 +72,7 @@ test('a kind of fault that had an effect in one shard alone has had one', () => 
   expect(mergeShards(allowed)).toMatchObject({ valid: true, toothless: [] });
 });
 
-test('the first invalid seed ends the batch as it would end one process; those behind it are named', () => {
+test('ends the batch at the first invalid seed, and lists later invalid seeds', () => {
   const merged = mergeShards([
     simulated(3, { 9: false }),
     simulated(2, { 6: false }),
@@ -89,7 +89,7 @@ test('the first invalid seed ends the batch as it would end one process; those b
   expect(merged.also.map(({ seed }) => seed)).toEqual([9]);
 });
 
-test('a shard that is missing or was cut short makes a pass unknown, and no failure', () => {
+test('makes a pass unknown if a shard is missing or incomplete, but keeps a failure', () => {
   expect(mergeShards([simulated(1), simulated(3)])).toMatchObject({
     valid: 'unknown',
     missing: ['2/3'],
@@ -109,30 +109,30 @@ test('a shard that is missing or was cut short makes a pass unknown, and no fail
   expect(merged).toMatchObject({ valid: 'unknown', missing: ['2/3'], toothless: [] });
 });
 
-test('what is there twice counts once, the worse of the two', () => {
+test('keeps the worse result of a duplicated shard', () => {
   const worse = { ...simulated(2, { 5: 'unknown' }), file: 'again.json' };
   const merged = mergeShards([simulated(1), simulated(2), worse, simulated(3)]);
   expect(merged.valid).toBe('unknown');
   expect(merged.simulated?.totals.seeds).toBe(12);
   expect(merged.leftOut).toEqual([
-    { file: '2.json', why: 'is shard 2/3 once more: again.json counts' },
+    { file: '2.json', why: 'duplicates shard 2/3; again.json is used' },
   ]);
 });
 
 test.each([
   [{ version: '2.0.0' }, 'comes from hermes 2.0.0, the others from hermes 1.0.0'],
   [{ commit: '0123456789' }, 'comes from hermes 1.0.0 (0123456), the others from hermes 1.0.0'],
-  [{ seeds: '1..99' }, 'is of the seeds 1..99, not 1..12'],
+  [{ seeds: '1..99' }, 'covers the seeds 1..99, not 1..12'],
   [{ of: 4 }, 'is one of 4 shards, not of 3'],
-  [{ plan: 'b' }, 'has another plan by the same flags'],
-  [{ plan: 'b', again: 'hermes fuzz --keys 2' }, 'has another plan: hermes fuzz --keys 2'],
-])('a shard of another batch is left out, and named: %j', (info, why) => {
+  [{ plan: 'b' }, 'has a different plan for the same flags'],
+  [{ plan: 'b', again: 'hermes fuzz --keys 2' }, 'has a different plan: hermes fuzz --keys 2'],
+])('ignores and reports a shard of another batch: %j', (info, why) => {
   const merged = mergeShards([simulated(2, {}, {}, info), simulated(1), simulated(3)]);
   expect(merged).toMatchObject({ valid: 'unknown', missing: ['2/3'] });
   expect(merged.leftOut).toMatchObject([{ file: '2.json', why: expect.stringContaining(why) }]);
 });
 
-/** A real shard: runs by their verdicts; `bitten`: had the kill an effect in them? */
+/** Returns a shard of real runs with the given verdicts, in which the kill did or did not take effect. */
 function real(part: number, verdicts: readonly Valid[], bitten = true): FoundShard {
   const results = verdicts.map((valid, i) => ({
     seed: 1 + (part - 1) * PER_SHARD + i,
@@ -145,7 +145,7 @@ function real(part: number, verdicts: readonly Valid[], bitten = true): FoundSha
   return { file: `${part}.json`, document: { shard, valid: verdicts.at(-1) ?? true, results } };
 }
 
-test('real runs: each in a line, the one that ends the batch in full', () => {
+test('prints a line for each real run, and the last one in full', () => {
   const good = [true, true, true, true];
   const valid = mergeShards([real(1, good, false), real(2, good), real(3, good, false)]);
   expect(valid).toMatchObject({ valid: true, toothless: [], text: 'text 12' });
@@ -159,7 +159,7 @@ test('real runs: each in a line, the one that ends the batch in full', () => {
   expect(mergeShards(toothless)).toMatchObject({ valid: 'unknown', toothless: ['kill'] });
 });
 
-test('joined shards are the batch that one process runs', { timeout: 240_000 }, async () => {
+test('merged shards equal the batch of a single process', { timeout: 240_000 }, async () => {
   const request = { runtime: 'sim', nodes: 3, ops: 40, timeLimitS: 2, nemesis: ['kill,pause'] };
   const { signal } = new AbortController();
   const options = {

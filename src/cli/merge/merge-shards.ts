@@ -1,6 +1,6 @@
 /**
- * Joins what the shards of a batch printed into what one process would have said of all its seeds. Pure. The joined
- * verdict is not just the worst of theirs: a kind of fault counts if it had an effect in any shard.
+ * Merges the shards of a batch into the result that a single process would have produced. The verdict is recomputed
+ * rather than taken from the worst shard, because a kind of fault counts as effective if it took effect in any shard.
  */
 import { count } from '../../base/figures.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
@@ -11,7 +11,7 @@ import { SimulatedSums } from '../../kv/simulate/simulated-sums.ts';
 import type { SimulatedSeed } from '../../kv/simulate/simulated-seed.ts';
 import type { ShardInfo } from '../../harness/plan/shard.ts';
 
-/** What `hermes fuzz --shard 2/6 --json` prints, of real runs or of simulated ones. */
+/** The output of `hermes fuzz --shard 2/6 --json`, for real or simulated runs. */
 export type ShardDocument = RunsShard | SimulatedShard;
 
 interface RunsShard {
@@ -26,7 +26,6 @@ interface SimulatedShard extends Omit<SimulatedBatch, 'seeds'> {
   readonly results: readonly SimulatedSeed[];
 }
 
-/** A document, and where it was found. */
 export interface FoundShard {
   readonly file: string;
   readonly document: ShardDocument;
@@ -34,32 +33,31 @@ export interface FoundShard {
 
 export interface LeftOut {
   readonly file: string;
-  /** What is wrong with it, to be read after its name. */
+  /** The problem, phrased to follow the file name. */
   readonly why: string;
 }
 
 export interface MergedBatch {
   readonly valid: Verdict['valid'];
   readonly toothless: readonly string[];
-  /** In the order of the seeds, as far as one process would have come. */
+  /** The results in seed order, up to where a single process would have stopped. */
   readonly results: readonly (SimulatedSeed | Results)[];
-  /** Of simulated shards: the sums. */
+  /** The totals, if the shards are simulated. */
   readonly simulated: SimulatedBatch | undefined;
   /** Invalid seeds after the one that ends the batch. */
   readonly also: readonly (SimulatedSeed | Results)[];
-  /** A line for each recorded run. `text` has the last one in full; empty: there is none. */
+  /** A line for each recorded run. `text` is the last run in full, or empty if there is none. */
   readonly lines: readonly string[];
   readonly text: string;
-  /** The shards that were joined. */
   readonly shards: readonly FoundShard[];
-  /** Parts of which not all seeds were run: `3/6`. */
+  /** The shards that are absent or incomplete, such as `3/6`. */
   readonly missing: readonly string[];
   readonly leftOut: readonly LeftOut[];
 }
 
 /**
- * `found` is not empty; `unread` are files that hold no shard. If the shards come from several batches, the batch
- * with the most shards counts.
+ * `found` must not be empty, and `unread` lists the files that contain no shard. If the shards belong to several
+ * batches, the batch with the most shards is used.
  */
 export function mergeShards(
   found: readonly FoundShard[],
@@ -101,7 +99,7 @@ function sharedBy(parts: readonly FoundShard[]): ShardInfo {
   return (parts[0] as FoundShard).document.shard;
 }
 
-/** Equal for all shards of one batch. */
+/** Returns a key that all shards of one batch share. */
 function batchOf({ document: { shard } }: FoundShard): string {
   const { of, seeds, plan, version, commit, allowMissingFaults } = shard;
   return JSON.stringify([of, seeds, plan, version, commit, allowMissingFaults]);
@@ -123,14 +121,14 @@ function difference(its: ShardInfo, ours: ShardInfo): string {
   const build = ({ version, commit }: ShardInfo): string =>
     `hermes ${version}${commit === '' ? '' : ` (${commit.slice(0, 7)})`}`;
   if (build(its) !== build(ours)) return `comes from ${build(its)}, the others from ${build(ours)}`;
-  if (its.seeds !== ours.seeds) return `is of the seeds ${its.seeds}, not ${ours.seeds}`;
+  if (its.seeds !== ours.seeds) return `covers the seeds ${its.seeds}, not ${ours.seeds}`;
   if (its.of !== ours.of) return `is one of ${count(its.of)} shards, not of ${count(ours.of)}`;
   return its.again === ours.again
-    ? 'has another plan by the same flags: its machine can do other faults, or its files differ'
-    : `has another plan: ${its.again}`;
+    ? 'has a different plan for the same flags: its machine supports other faults, or its files differ'
+    : `has a different plan: ${its.again}`;
 }
 
-/** The shards in the order of their seeds. If a shard is there twice, the one with the worse result counts. */
+/** Orders the shards by seed. Of two copies of a shard, the one with the worse result is kept. */
 function onceEach(own: readonly FoundShard[]): { parts: FoundShard[]; doubled: LeftOut[] } {
   const rank = ({ document }: FoundShard): number =>
     document.valid === false ? 0 : isWhole(document) ? (document.valid === true ? 2 : 1) : 3;
@@ -143,20 +141,20 @@ function onceEach(own: readonly FoundShard[]): { parts: FoundShard[]; doubled: L
     doubled: ranked.flatMap(([first, ...more]) =>
       more.map(({ file, document: { shard } }) => ({
         file,
-        why: `is shard ${shard.part}/${shard.of} once more: ${first?.file} counts`,
+        why: `duplicates shard ${shard.part}/${shard.of}; ${first?.file} is used`,
       })),
     ),
   };
 }
 
-/** True: all seeds of the shard were run, or there was a reason to end before. */
+/** Whether the shard ran all its seeds or had a reason to stop early. */
 function isWhole(document: ShardDocument): boolean {
   const { shard, results, valid } = document;
   if (isSimulated(document)) return valid === false || document.totals.seeds === shard.count;
   return valid === false || results.length === shard.count || endsBatch(document);
 }
 
-/** A real run without a verdict ends its batch; a simulated one does not. */
+/** An unknown real run ends its batch, but an unknown simulated run does not. */
 function endsBatch(document: ShardDocument): boolean {
   return !isSimulated(document) && document.results.some(({ valid }) => valid !== true);
 }
@@ -170,7 +168,7 @@ function missingOf(parts: readonly FoundShard[]): string[] {
   return all.filter((part) => !whole.has(part)).map((part) => `${part}/${of}`);
 }
 
-/** The shard in which one process would have ended: the first that is invalid, else the last. */
+/** Returns the index of the shard in which a single process would have stopped. */
 function endOf(parts: readonly FoundShard[]): number {
   const documents = parts.map(({ document }) => document);
   const invalid = documents.findIndex(({ valid }) => valid === false);
@@ -194,7 +192,7 @@ function joinSimulated(parts: readonly FoundShard[], asked: boolean): SimulatedB
     totals: {
       ...sums.totals,
       of: batches.reduce((sum, { totals }) => sum + totals.of, 0),
-      // As if one machine had run all shards, one after the other.
+      // This is the time that one machine would take to run the shards in sequence.
       wallMs,
       workers: Math.round(coreMs / Math.max(1, wallMs)),
     },

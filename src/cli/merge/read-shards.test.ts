@@ -11,7 +11,7 @@ async function file(name: string, text: string): Promise<string> {
   return join(dir, name);
 }
 
-test('what became of a shard is told for each file', async () => {
+test('reports the problem with each unreadable shard file', async () => {
   const good = await file('good', '{"shard":{"part":1,"of":2},"valid":true,"results":[]}');
   const odd = [
     await file('empty', ''),
@@ -23,9 +23,9 @@ test('what became of a shard is told for each file', async () => {
   expect(found.map((shard) => shard.file)).toEqual([good]);
   expect(unread.map(({ why }) => why)).toEqual([
     'is empty: the shard ended before it had a verdict',
-    'is no JSON, or breaks off',
-    'holds an error: no room',
-    'holds no shard of a batch',
+    'is not valid JSON or is truncated',
+    'contains an error: no room',
+    'does not contain a shard',
   ]);
   await expect(readShards(odd)).rejects.toThrow('none of 4 files is a shard');
   await expect(readShards([join(dir, 'shard-*.json')])).rejects.toThrow('no such file');

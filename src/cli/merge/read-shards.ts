@@ -1,10 +1,10 @@
-/** Reads the files that `hermes fuzz --shard … --json` wrote. Some may be empty or damaged. */
+/** Reads the output files of `hermes fuzz --shard … --json`, which may be empty or truncated. */
 import { readFile } from 'node:fs/promises';
 import { fileError } from '../../base/file-error.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { FoundShard, LeftOut, ShardDocument } from './merge-shards.ts';
 
-/** Throws a `UserError` where a file is not there, or none holds a shard. */
+/** Throws a `UserError` if a file does not exist or if none contains a shard. */
 export async function readShards(
   files: readonly string[],
 ): Promise<{ found: FoundShard[]; unread: LeftOut[] }> {
@@ -24,19 +24,19 @@ export async function readShards(
     unread.length === 1
       ? `${first?.file} ${first?.why}.`
       : `none of ${unread.length} files is a shard: ${first?.file} ${first?.why}.`,
-    'Each is written by: hermes fuzz --seeds 1..600 --shard 1/6 --json > shard-1.json',
+    'Create each file with a command such as: hermes fuzz --seeds 1..600 --shard 1/6 --json > shard-1.json',
   );
 }
 
-/** The document, or what is wrong with it. */
+/** Returns the document, or a description of the problem. */
 function shardIn(text: string): ShardDocument | string {
   if (text.trim() === '') return 'is empty: the shard ended before it had a verdict';
   const document = parsed(text);
-  if (document === undefined) return 'is no JSON, or breaks off';
-  if (document.error !== undefined) return `holds an error: ${document.error.message}`;
+  if (document === undefined) return 'is not valid JSON or is truncated';
+  if (document.error !== undefined) return `contains an error: ${document.error.message}`;
   const { shard, results } = document;
   return shard === undefined || !Array.isArray(results)
-    ? 'holds no shard of a batch'
+    ? 'does not contain a shard'
     : (document as ShardDocument);
 }
 

@@ -1,4 +1,4 @@
-/** The prompt in this process, on a cluster that is a control socket and one replica that echoes. */
+/** Tests the REPL in process, against a control socket and one echoing replica. */
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
 import { join } from 'node:path';
@@ -13,7 +13,7 @@ let servers: Server[];
 let targetKind: string;
 
 beforeEach(async () => {
-  // A socket's path is short.
+  // Socket paths have a short length limit.
   state = mkdtempSync('/tmp/hermes-r-');
   process.env['HERMES_STATE'] = state;
   targetKind = 'hermes';
@@ -53,7 +53,7 @@ function listen(path: string, onSocket: Parameters<typeof createServer>[1]): Pro
   return new Promise((resolve) => server.listen(path, () => resolve(server)));
 }
 
-/** Keys are pressed each time a prompt shows. */
+/** Sends the next keystrokes each time a prompt appears. */
 async function atTerminal(
   keys: readonly string[],
   meanwhile?: (input: PassThrough) => Promise<void>,
@@ -64,7 +64,7 @@ async function atTerminal(
   let shown = '';
   output.on('data', (chunk: Buffer) => {
     shown += chunk.toString();
-    // The prompt, and the move of the cursor behind it.
+    // Waits for the prompt and the cursor movement that follows it.
     // eslint-disable-next-line no-control-regex
     if (/> \x1b\[\d+G$/.test(shown)) for (const key of left.shift() ?? '') input.write(key);
   });
@@ -75,7 +75,7 @@ async function atTerminal(
   return { shown, result };
 }
 
-test('a pipe gets answers and no prompt', async () => {
+test('prints replies but no prompt for piped input', async () => {
   const input = new PassThrough();
   const output = new PassThrough();
   input.end('r k\nconnect n2\n');
@@ -85,10 +85,10 @@ test('a pipe gets answers and no prompt', async () => {
     understood: true,
     lines: [{ line: 'r k', reply: 'here' }, { line: 'connect n2' }],
   });
-  expect((output.read() as Buffer).toString()).toMatch(/^"here"\n\(n2 does not answer: .*\)\n$/);
+  expect((output.read() as Buffer).toString()).toMatch(/^"here"\n\(n2 is unreachable: .*\)\n$/);
 });
 
-test('with --json nothing is printed', async () => {
+test('prints nothing with --json', async () => {
   const input = new PassThrough();
   const output = new PassThrough();
   input.end('r k\nnonsense\n');
@@ -100,7 +100,7 @@ test('with --json nothing is printed', async () => {
   expect(output.read()).toBeNull();
 });
 
-test('words of the cluster run this program again, on this cluster; Ctrl-C ends what runs', async () => {
+test('runs cluster subcommands as child processes, which Ctrl-C stops', async () => {
   const [node = '', started = ''] = process.argv;
   const script = join(state, 'hermes.mjs');
   writeFileSync(
@@ -135,14 +135,14 @@ test('words of the cluster run this program again, on this cluster; Ctrl-C ends 
   }
 });
 
-test('a terminal: prompt with node and view, completion, lines typed ahead, quit', async () => {
+test('supports the prompt, completion, type-ahead and quit on a terminal', async () => {
   const { shown, result } = await atTerminal(['rea\tk\r', 'r a\rr b\r', 'q\r']);
   expect(shown).toContain('n1 view 3> ');
   expect(result.lines.map(({ line }) => line)).toEqual(['read k', 'r a', 'r b']);
   expect(readFileSync(join(state, 'repl-history'), 'utf8')).toBe('read k\nr a\nr b\nq\n');
 });
 
-test('Ctrl-C drops what was typed, arrows bring back earlier lines, Ctrl-D leaves', async () => {
+test('Ctrl-C discards the line, arrow keys recall earlier lines, and Ctrl-D exits', async () => {
   await atTerminal(['r old\r', 'q\r']);
   const { shown, result } = await atTerminal(['garb\x03', '\x1b[A\x1b[A\r', '\x04']);
   expect(shown).toContain('^C');
@@ -151,11 +151,11 @@ test('Ctrl-C drops what was typed, arrows bring back earlier lines, Ctrl-D leave
   expect(shown.endsWith('\n')).toBe(true);
 });
 
-test('a cluster without such a node, or of programs that speak something else, says so', async () => {
+test('reports an unknown node, and a system that does not speak RESP', async () => {
   const streams = { json: false, input: new PassThrough(), output: new PassThrough() };
   const ask = (node: string): Promise<unknown> => runRepl({ cluster: 'lab', node, ...streams });
   await expect(ask('n7')).rejects.toThrow(
-    new UserError('the cluster lab has no node n7.', 'It has: n1, n2.'),
+    new UserError('the cluster lab has no node n7.', 'Its nodes are n1, n2.'),
   );
   targetKind = 'module';
   await expect(ask('n1')).rejects.toThrow('runs ./mine.ts');

@@ -1,4 +1,4 @@
-/** The prompt on a running cluster: node:readline on a terminal, plain lines from a pipe. */
+/** Runs the REPL on a running cluster, with node:readline on a terminal and plain lines from a pipe. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { createInterface, type Interface } from 'node:readline';
@@ -19,11 +19,10 @@ import { openTargetLine } from './target-line.ts';
 import { complete } from './words.ts';
 
 export interface ReplOptions {
-  /** Name of the cluster. */
   readonly cluster: string;
-  /** The first node to talk to. Default: the first of the cluster. */
+  /** The node to connect to first. The default is the cluster's first node. */
   readonly node: NodeName | undefined;
-  /** True: nothing is printed; the result has everything. */
+  /** Suppresses output, because the result contains everything. */
   readonly json: boolean;
   readonly input: Readable & { readonly isTTY?: boolean };
   readonly output: Writable & { readonly isTTY?: boolean };
@@ -32,19 +31,22 @@ export interface ReplOptions {
 export interface ReplResult {
   readonly cluster: string;
   readonly lines: readonly Said[];
-  /** False: a line was not understood. */
+  /** Whether every line was a valid command. */
   readonly understood: boolean;
 }
 
 const CONNECT_WITHIN_MS = 1_000;
 
-/** Runs until the input ends or the user quits. Throws a `UserError` if the cluster does not run. */
+/** Runs until the input ends or the user quits. Throws a `UserError` if the cluster is not running. */
 export async function runRepl(options: ReplOptions): Promise<ReplResult> {
   const cluster = await describe(options.cluster);
   const node = options.node ?? cluster.nodes[0]?.name ?? '';
   if (!cluster.nodes.some(({ name }) => name === node)) {
     const names = cluster.nodes.map(({ name }) => name).join(', ');
-    throw new UserError(`the cluster ${cluster.name} has no node ${node}.`, `It has: ${names}.`);
+    throw new UserError(
+      `the cluster ${cluster.name} has no node ${node}.`,
+      `Its nodes are ${names}.`,
+    );
   }
   const host = new ClusterHost(cluster, await foreignTarget(cluster), options);
   const session = new ReplSession(host, node);
@@ -62,13 +64,13 @@ function describe(name: string): Promise<Description> {
   return withHolder(name, async (_, description) => description);
 }
 
-/** The target whose client the prompt uses; undefined: our own replicas, which it talks to directly. */
+/** Returns the target whose client the REPL uses, or undefined for the built-in store, which it addresses over RESP. */
 async function foreignTarget({ name, target }: Description): Promise<Target | undefined> {
   if (isReplica(target)) return undefined;
   const found = await targetOfSpec(target);
   if (found !== undefined) return found;
   const what = target.kind === 'module' ? target.path : target.name;
-  throw new UserError(`the cluster ${name} runs ${what}, which this prompt does not speak to.`);
+  throw new UserError(`the cluster ${name} runs ${what}, which the REPL has no client for.`);
 }
 
 class ClusterHost implements ReplHost {
@@ -96,7 +98,7 @@ class ClusterHost implements ReplHost {
     return RespClient.open(address, AbortSignal.timeout(CONNECT_WITHIN_MS));
   }
 
-  /** Runs a command of `hermes cluster` as a process that cannot read the lines on our stdin. */
+  /** Runs a `hermes cluster` subcommand in a child process that cannot consume our standard input. */
   async cluster(words: readonly string[]): Promise<void> {
     const [script = ''] = process.argv.slice(1);
     const args = [...process.execArgv, script, 'cluster', ...words, '--name', this.#cluster.name];
@@ -108,11 +110,11 @@ class ClusterHost implements ReplHost {
       child.on('close', () => resolve());
     });
     this.#child = undefined;
-    // Nodes may have come or gone. If the cluster is down now, the last known nodes stay.
+    // The membership may have changed. If the cluster has stopped, the last known nodes are kept.
     this.#cluster = await describe(this.#cluster.name).catch(() => this.#cluster);
   }
 
-  /** Passes Ctrl-C on to a running command. True: there was one. */
+  /** Forwards Ctrl-C to a running subcommand, and returns whether there was one. */
   interrupt(): boolean {
     return this.#child?.kill('SIGINT') ?? false;
   }
@@ -134,7 +136,9 @@ async function onTerminal(
   { cluster, input, output }: ReplOptions,
 ): Promise<void> {
   const file = join(stateRoot(), 'repl-history');
-  host.out(`cluster ${cluster}, ${host.nodes.length} nodes; help lists the words, quit leaves`);
+  host.out(
+    `cluster ${cluster}, ${host.nodes.length} nodes; type help for a list of commands, or quit to exit`,
+  );
   const terminal = createInterface({
     input,
     output,
@@ -150,10 +154,10 @@ async function onTerminal(
   }
 }
 
-/** Takes line after line. Ctrl-C drops what was typed or ends a running command; Ctrl-D leaves. */
+/** Executes lines until Ctrl-D. Ctrl-C discards the current line or stops a running command. */
 function talk(terminal: Interface, session: ReplSession, host: ClusterHost): Promise<void> {
   return new Promise((resolve) => {
-    // Lines that were pasted or typed ahead wait their turn.
+    // Pasted or typed-ahead lines are queued.
     let busy = 0;
     let left = false;
     let turn = Promise.resolve(true);
@@ -179,12 +183,12 @@ function talk(terminal: Interface, session: ReplSession, host: ClusterHost): Pro
         return;
       }
       host.out('^C');
-      // Ctrl-E and Ctrl-U delete what was typed.
+      // Ctrl-E followed by Ctrl-U clears the line.
       terminal.write(null, { ctrl: true, name: 'e' });
       terminal.write(null, { ctrl: true, name: 'u' });
     });
     terminal.on('close', () => {
-      // So that the shell's prompt is on a new line.
+      // The shell's prompt should start on a new line.
       if (!left) host.out('');
       resolve();
     });

@@ -24,7 +24,7 @@ test.each<[Reply, string, unknown]>([
   expect(replyJson(reply)).toEqual(json);
 });
 
-test('lists are numbered, and what is in them is indented below its number', () => {
+test('numbers list items and indents nested lists', () => {
   const inner: Reply = { type: 'array', items: [bulk('b'), { type: 'null' }] };
   const ten: Reply = {
     type: 'array',
@@ -33,7 +33,7 @@ test('lists are numbered, and what is in them is indented below its number', () 
   expect(replyText(ten).split('\n').slice(-3)).toEqual([' 9) "a"', '10) 1) "b"', '    2) (nil)']);
 });
 
-test('maps keep their names', () => {
+test('shows the keys of maps', () => {
   const map: Reply = { type: 'map', entries: [[bulk('proto'), { type: 'integer', value: 3n }]] };
   expect(replyText(map)).toBe('1) "proto" => (integer) 3');
   expect(replyJson(map)).toEqual({ proto: 3 });

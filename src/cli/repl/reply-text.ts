@@ -1,8 +1,8 @@
-/** A reply as text, like that of redis-cli. */
+/** Formats replies as redis-cli does. */
 import { base64Text, exactText, latin1Text } from '../../base/encodings.ts';
 import type { Reply } from '../../harness/wire/resp.ts';
 
-/** One or more lines, without a line break at the end. */
+/** Returns one or more lines without a trailing line break. */
 export function replyText(reply: Reply): string {
   switch (reply.type) {
     case 'simple':
@@ -30,7 +30,7 @@ export function replyText(reply: Reply): string {
   }
 }
 
-/** A reply as JSON; an error is an object with `error`. Integers beyond 2^53 are strings. */
+/** Converts a reply to JSON. An error becomes an object with `error`, and integers beyond 2^53 become strings. */
 export function replyJson(reply: Reply): unknown {
   switch (reply.type) {
     case 'simple':
@@ -59,13 +59,13 @@ export function replyJson(reply: Reply): unknown {
   }
 }
 
-/** A key of a map: its text, or JSON if it is no text. */
+/** Formats a map key as its text, or as JSON if it is not a string. */
 function nameText(reply: Reply): string {
   const json = replyJson(reply);
   return typeof json === 'string' ? json : JSON.stringify(json);
 }
 
-/** Text of several lines and JSON documents are shown as they are, everything else in quotes. */
+/** Shows multi-line text and JSON documents verbatim, and quotes everything else. */
 function bulkText(bytes: Uint8Array): string {
   const text = exactText(bytes);
   if (text === undefined) return quoted(latin1Text(bytes), /[^\x20-\x7e]|["\\]/g);
@@ -76,7 +76,9 @@ function bulkText(bytes: Uint8Array): string {
   return quoted(text, /[\x00-\x1f\x7f"\\]/g);
 }
 
-/** A JSON object, such as the answer to `HERMES STATUS`, on one line if it fits. Undefined: the text is no object. */
+/**
+ * Formats a JSON object such as the reply to `HERMES STATUS`, on one line if it fits. Returns undefined for other text.
+ */
 function jsonText(text: string): string | undefined {
   if (!/^\{"[\s\S]*\}$/.test(text)) return undefined;
   try {

@@ -3,7 +3,7 @@ import type { Reply } from '../../harness/wire/resp.ts';
 import { ReplSession, type Line, type ReplHost } from './session.ts';
 import { complete, helpText } from './words.ts';
 
-/** Three replicas that share one map: enough of a cluster to talk to. */
+/** A fake cluster of three replicas that share one map. */
 class Replicas implements ReplHost {
   readonly nodes = ['n1', 'n2', 'n3'];
   readonly values = new Map<string, string>();
@@ -73,7 +73,7 @@ async function said(...lines: string[]): Promise<string[]> {
 }
 
 describe('lines', () => {
-  test('short forms, words and commands of the replica do the same', async () => {
+  test('shortcuts, REPL commands and replica commands are equivalent', async () => {
     expect(await said('w k 1', 'r k', 'READ k', 'GET k', 'write k 2', 'r k')).toEqual([
       'OK',
       '"1"',
@@ -84,17 +84,17 @@ describe('lines', () => {
     ]);
   });
 
-  test('a compare-and-set says whether it matched, and what was there instead', async () => {
+  test('cas reports a mismatch with the actual value', async () => {
     expect(await said('c k nil 1', 'c k nil 2', 'c k 1 2', 'c k 1 3')).toEqual([
       'OK',
-      '(mismatch) it is "1"',
+      '(mismatch) the value is "1"',
       'OK',
-      '(mismatch) it is "2"',
+      '(mismatch) the value is "2"',
     ]);
     expect(replicas.values.get('k')).toBe('2');
   });
 
-  test('values may be quoted and hold any bytes', async () => {
+  test('accepts quoted values with arbitrary bytes', async () => {
     expect(await said('w k "two words"', 'r k', "w k 'é'", 'r k')).toEqual([
       'OK',
       '"two words"',
@@ -103,58 +103,55 @@ describe('lines', () => {
     ]);
   });
 
-  test('trace tells every node', async () => {
+  test('trace applies to every node', async () => {
     replicas.down.add('n3');
     await said('trace on', 'trace maybe');
     expect(replicas.printed.slice(-4)).toEqual([
       expect.stringMatching(/^n1 /),
       expect.stringMatching(/^n2 /),
-      'n3 does not answer',
+      'n3 is unreachable',
       '(usage: trace on|off)',
     ]);
     expect(replicas.opened).toBe(2);
   });
 
-  test('connect changes the node; quit ends', async () => {
+  test('connect switches nodes, and quit exits', async () => {
     await said('connect n2', 'r k', 'connect n9');
     expect(replicas.asked).toEqual(['n2 GET k']);
-    expect(replicas.printed.at(-1)).toBe('(there is no n9: the nodes are n1, n2, n3)');
+    expect(replicas.printed.at(-1)).toBe('(unknown node n9: the nodes are n1, n2, n3)');
     expect(await session.take('q')).toBe(false);
     expect(await session.take('QUIT')).toBe(false);
   });
 
-  test('words of the cluster go to its commands', async () => {
+  test('passes cluster commands to hermes cluster', async () => {
     await said('partition n1 / n2 n3', 'heal', 'STATUS');
     expect(replicas.clusterCalls).toEqual(['partition n1 / n2 n3', 'heal', 'status']);
   });
 
   test.each([
-    ['blah', '("blah" is nothing that is known here: try help)'],
-    [
-      'partitoin n1',
-      '("partitoin" is nothing that is known here; did you mean partition?: try help)',
-    ],
+    ['blah', '(unknown command "blah" (try help))'],
+    ['partitoin n1', '(unknown command "partitoin"; did you mean partition? (try help))'],
     ['w k', '(usage: write, w KEY VALUE)'],
-    ['r "k', '(a quote is not closed)'],
-  ])('%s is refused, and says how it is done', async (line, answer) => {
+    ['r "k', '(unterminated quote)'],
+  ])('rejects %s and shows the usage', async (line, answer) => {
     expect(await said(line)).toEqual([answer]);
     expect(session.confused).toBe(true);
     expect(replicas.asked).toEqual([]);
   });
 
-  test('blank lines and remarks do nothing', async () => {
+  test('ignores blank lines and comments', async () => {
     expect(await said('', '   ', '# a remark')).toEqual([]);
     expect(session.confused).toBe(false);
   });
 
-  test('help is for everybody, and for one command', async () => {
+  test('shows general help and help for one command', async () => {
     const [all, one, none] = await said('?', 'help GETSET', 'help nothing');
-    expect(all).toContain('On the node');
+    expect(all).toContain('Replica commands');
     expect(one).toMatch(/^GETSET/);
     expect(none).toContain('try help');
   });
 
-  test('an error of the replica is an answer', async () => {
+  test('prints an error reply like any other reply', async () => {
     replicas.refuses = true;
     expect(await said('c k 1 2', 'w k 1')).toEqual([
       '(error) NOTMEMBER not in the view',
@@ -163,12 +160,12 @@ describe('lines', () => {
     expect(session.confused).toBe(false);
   });
 
-  test('keys that were used are offered again, the last one first', async () => {
+  test('offers recently used keys for completion, newest first', async () => {
     await said('r a', 'w b 1', 'r a', 'ping');
     expect(session.keys).toEqual(['a', 'b']);
   });
 
-  test('what was said is kept for --json', async () => {
+  test('records each line and reply for --json', async () => {
     await said('w k 1', 'r k', 'blah');
     expect(session.said).toMatchObject([
       { node: 'n1', line: 'w k 1', reply: 'OK' },
@@ -178,21 +175,21 @@ describe('lines', () => {
   });
 });
 
-describe('a node that is gone', () => {
-  test('before a line: nothing was sent; it is tried again with the next', async () => {
+describe('an unreachable node', () => {
+  test('sends nothing if the connection fails, and retries on the next line', async () => {
     replicas.down.add('n1');
-    expect(await said('w k 1')).toEqual(['(n1 does not answer: ECONNREFUSED)']);
-    expect(await session.prompt()).toBe('n1 no answer> ');
+    expect(await said('w k 1')).toEqual(['(n1 is unreachable: ECONNREFUSED)']);
+    expect(await session.prompt()).toBe('n1 unreachable> ');
     replicas.down.clear();
     expect(await said('w k 1')).toHaveLength(2);
     expect(await session.prompt()).toBe('n1 view 4> ');
   });
 
-  test('during a change: nobody knows; during a read: it does not matter', async () => {
+  test('reports a lost write as indeterminate, but not a lost read', async () => {
     await said('r k');
     replicas.down.add('n1');
     await said('w k 1');
-    expect(replicas.printed.at(-1)).toBe('(connection lost; nobody knows whether it happened)');
+    expect(replicas.printed.at(-1)).toBe('(connection lost; the outcome is indeterminate)');
     replicas.down.clear();
     await said('r k');
     replicas.down.add('n1');
@@ -200,16 +197,14 @@ describe('a node that is gone', () => {
     expect(replicas.printed.at(-1)).toBe('(connection lost)');
   });
 
-  test('a silent one is given up, and the next line takes a new connection', async () => {
+  test('times out on an unresponsive node and reconnects for the next line', async () => {
     vi.useFakeTimers();
     try {
       replicas.silent.add('n1');
       const taken = session.take('w k 1');
       await vi.advanceTimersByTimeAsync(2_500);
       await taken;
-      expect(replicas.printed).toEqual([
-        '(no answer within 2 s; nobody knows whether it happened)',
-      ]);
+      expect(replicas.printed).toEqual(['(no response within 2 s; the outcome is indeterminate)']);
       replicas.silent.clear();
       await session.take('r k');
       expect(replicas.opened).toBe(2);
@@ -233,7 +228,7 @@ describe('completion and help', () => {
     expect(complete(typed, nodes, ['greeting', 'k'])[0]).toEqual(expected);
   });
 
-  test('help names every word, or one command', () => {
+  test('help lists all commands, or describes one', () => {
     for (const word of ['cas, c KEY OLD NEW', 'partition n1 / n2 n3', 'INCRBY'])
       expect(helpText(undefined)).toContain(word);
     expect(helpText('getset')).toBe('GETSET  Sets a key and answers its old value.');

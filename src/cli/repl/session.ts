@@ -1,4 +1,4 @@
-/** Carries out the lines of the prompt. Independent of the terminal: lines come in, text goes out. */
+/** Executes REPL lines. It takes lines and produces text, and knows nothing of the terminal. */
 import { utf8Text } from '../../base/encodings.ts';
 import { sameBytes } from '../../base/memory.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
@@ -27,9 +27,9 @@ export interface Line {
 
 export interface ReplHost {
   readonly nodes: readonly NodeName[];
-  /** Rejects if the node does not answer. */
+  /** Rejects if the node is unreachable. */
   open(node: NodeName): Promise<Line>;
-  /** Runs `hermes cluster WORDS…` on this cluster, which prints its own output. */
+  /** Runs `hermes cluster` with these arguments on this cluster. The subcommand prints its own output. */
   cluster(words: readonly string[]): Promise<void>;
   out(text: string): void;
 }
@@ -38,21 +38,21 @@ export interface ReplHost {
 export interface Said {
   readonly node: NodeName;
   readonly line: string;
-  /** The reply as JSON; absent where no replica was asked. */
+  /** The reply as JSON, if the line was sent to a replica. */
   readonly reply?: unknown;
   readonly error?: string;
 }
 
-/** Time to wait for a reply. Longer than the replica's own deadline, at which it answers that it could not decide. */
+/** The reply timeout. It exceeds the replica's own deadline, so that the replica's timeout error arrives first. */
 const PATIENCE_MS = 2_000;
-/** Time to wait for the view in the prompt. After it the prompt says that the node does not answer. */
+/** The timeout for fetching the view that the prompt shows. */
 const VIEW_PATIENCE_MS = 300;
 
 export class ReplSession {
-  /** Keys that were used, the last one first. */
+  /** The recently used keys, newest first. */
   readonly keys: string[] = [];
   readonly said: Said[] = [];
-  /** True: a line was not understood. */
+  /** Whether any line was not a valid command. */
   confused = false;
   readonly #host: ReplHost;
   #node: NodeName;
@@ -63,27 +63,27 @@ export class ReplSession {
     this.#node = node;
   }
 
-  /** `n1 view 1> `; a node that does not serve says so in place of its view. */
+  /** Returns a prompt such as `n1 view 1> `. A node that is not serving shows its state instead of its view. */
   async prompt(): Promise<string> {
     try {
       const reply = await within(VIEW_PATIENCE_MS, this.#ask(['HERMES', 'STATUS']));
       if (reply.type !== 'bulk') throw new Error('no status');
       const { state, epoch } = JSON.parse(utf8Text(reply.value)) as Partial<NodeStatus>;
-      // Systems of others have no views.
+      // Third-party systems have no views.
       if (state === 'serving' && epoch === undefined) return `${this.#node}> `;
       return `${this.#node} ${state === 'serving' ? `view ${epoch}` : state}> `;
     } catch {
       this.#hangUp();
-      return `${this.#node} no answer> `;
+      return `${this.#node} unreachable> `;
     }
   }
 
-  /** Carries out a line. False: it was the last one. Never rejects. */
+  /** Executes a line and returns whether the session continues. It never rejects. */
   async take(line: string): Promise<boolean> {
     const text = line.trim();
     if (text === '' || text.startsWith('#')) return true;
     const words = wordsOf(text);
-    if (words === undefined) return this.#refuse(text, 'a quote is not closed');
+    if (words === undefined) return this.#refuse(text, 'unterminated quote');
     const [first = '', ...rest] = words.map((word) => word.toString());
     const own = ownWord(first);
     try {
@@ -107,7 +107,7 @@ export class ReplSession {
   async #own(word: OwnWord, rest: readonly Buffer[], text: string): Promise<void> {
     const [key = NONE, second = NONE, third = NONE] = rest;
     const takes = OWN_WORDS.find((own) => own.word === word)?.takes ?? '';
-    // What stands in brackets may be left out.
+    // Arguments in brackets are optional.
     if (!takes.startsWith('[') && rest.length !== takes.split(' ').length) {
       this.#refuse(text, `usage: ${helpText(word)?.split(/\s{2,}/)[0] ?? ''}`);
     } else if (word === 'read') await this.#command([GET, key], text);
@@ -126,7 +126,7 @@ export class ReplSession {
 
   async #connect(node: NodeName, text: string): Promise<void> {
     if (!this.#host.nodes.includes(node)) {
-      this.#refuse(text, `there is no ${node}: the nodes are ${this.#host.nodes.join(', ')}`);
+      this.#refuse(text, `unknown node ${node}: the nodes are ${this.#host.nodes.join(', ')}`);
       return;
     }
     this.#hangUp();
@@ -134,7 +134,7 @@ export class ReplSession {
     await this.#open();
   }
 
-  /** Asks all nodes, each on a connection of its own. */
+  /** Sends the command to every node on a separate connection. */
   async #trace(state: string, text: string): Promise<void> {
     if (state !== 'on' && state !== 'off') {
       this.#refuse(text, 'usage: trace on|off');
@@ -143,7 +143,7 @@ export class ReplSession {
     const replies = await Promise.all(
       this.#host.nodes.map(async (node) => {
         const line = await this.#host.open(node).catch(() => undefined);
-        if (line === undefined) return `${node} does not answer`;
+        if (line === undefined) return `${node} is unreachable`;
         const reply = await within(PATIENCE_MS, line.request(['HERMES', 'TRACE', state])).finally(
           () => line.close(),
         );
@@ -173,7 +173,7 @@ export class ReplSession {
       return;
     }
     const matched = reply.type === 'null' ? absent : !absent && sameBytes(reply.value, old);
-    this.#answer(text, reply, matched ? 'OK' : `(mismatch) it is ${replyText(reply)}`);
+    this.#answer(text, reply, matched ? 'OK' : `(mismatch) the value is ${replyText(reply)}`);
   }
 
   #answer(line: string, reply: Reply, text: string): void {
@@ -181,7 +181,7 @@ export class ReplSession {
     this.said.push({ node: this.#node, line, reply: replyJson(reply) });
   }
 
-  /** Sends a command and remembers its key. If there is no reply, it rejects with a text for the user. */
+  /** Sends a command and remembers its key. Rejects with a message for the user if there is no reply. */
   async #carried(words: readonly Buffer[]): Promise<Reply> {
     const command = COMMANDS.get(words[0]?.toString().toLowerCase() ?? '');
     if (words[1] !== undefined && command?.keys[0] === 1) this.#remember(words[1].toString());
@@ -190,7 +190,7 @@ export class ReplSession {
     } catch (error) {
       this.#hangUp();
       if (error instanceof Refused) throw error;
-      const unknown = command?.flags.includes('write') ? '; nobody knows whether it happened' : '';
+      const unknown = command?.flags.includes('write') ? '; the outcome is indeterminate' : '';
       throw new Error(`${(error as Error).message}${unknown}`, { cause: error });
     }
   }
@@ -206,7 +206,7 @@ export class ReplSession {
       line = await this.#host.open(this.#node);
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException;
-      throw new Refused(`${this.#node} does not answer: ${code ?? message}`);
+      throw new Refused(`${this.#node} is unreachable: ${code ?? message}`);
     }
     this.#line = line;
     void line.closed.then(() => {
@@ -242,9 +242,9 @@ const GET = Buffer.from('GET');
 const SET = Buffer.from('SET');
 const NONE = Buffer.alloc(0);
 
-/** The words of a line, as bytes; undefined: a quote is not closed. */
+/** Splits a line into arguments. Returns undefined if a quote is unterminated. */
 function wordsOf(line: string): Buffer[] | undefined {
-  // `splitInline` takes text as a replica gets it: a character for each byte.
+  // `splitInline` expects one character per byte, as a replica receives it.
   const words = splitInline(Buffer.from(line, 'utf8').toString('latin1'));
   return words?.map((word) => Buffer.from(word, 'latin1'));
 }
@@ -252,9 +252,9 @@ function wordsOf(line: string): Buffer[] | undefined {
 function unknownWord(typed: string): string {
   const known = [...OWN_WORDS, ...CLUSTER_WORDS].map(({ word }) => word as string);
   const meant = nearest(typed.toLowerCase(), [...known, ...COMMANDS.keys()]);
-  return `"${typed}" is nothing that is known here${meant === undefined ? '' : `; did you mean ${meant}?`}: try help`;
+  return `unknown command "${typed}"${meant === undefined ? '' : `; did you mean ${meant}?`} (try help)`;
 }
 
 function within<T>(ms: number, promise: Promise<T>): Promise<T> {
-  return inTime(ms, promise, () => new Error(`no answer within ${ms / 1000} s`));
+  return inTime(ms, promise, () => new Error(`no response within ${ms / 1000} s`));
 }

@@ -5,7 +5,7 @@ import { replyText } from './reply-text.ts';
 import { ReplSession } from './session.ts';
 import { openTargetLine } from './target-line.ts';
 
-/** A store of one node that holds numbers. */
+/** Returns a single-node store of numbers. */
 function storeTarget(): Target {
   const values = new Map<number, Value>();
   const invoke = async ({ f, key, value }: Op): Promise<Value> => {
@@ -25,7 +25,7 @@ function storeTarget(): Target {
   };
 }
 
-test('the words of the prompt are operations of the system', async () => {
+test("translates REPL commands to the target's operations", async () => {
   const out: string[] = [];
   const target = storeTarget();
   const host = {
@@ -45,12 +45,12 @@ test('the words of the prompt are operations of the system', async () => {
     '(error) ERR mismatch',
     'OK',
     '"6"',
-    '(error) ERR timeout; nobody knows whether it happened',
-    '(error) ERR store has no such operation here. It has: read KEY, write KEY VALUE, cas KEY OLD NEW',
+    '(error) ERR timeout; the outcome is indeterminate',
+    '(error) ERR store does not support this operation. It supports: read KEY, write KEY VALUE, cas KEY OLD NEW',
   ]);
 });
 
-test('lists are shown element by element', async () => {
+test('shows lists element by element', async () => {
   const list = {
     ...storeTarget(),
     connect: async () => ({ invoke: async () => [7, 8], close: async () => {} }),

@@ -1,4 +1,4 @@
-/** The prompt for a system of others: the target's own client is asked, and its answers become replies. */
+/** Adapts a third-party target's client to the REPL, converting commands to operations and outcomes to replies. */
 import { outcomeOfAnswer, outcomeOfThrown } from '../../base/answer.ts';
 import type { Op, Outcome, Value } from '../../base/operation.ts';
 import type { Client, NodeInfo, Target } from '../../harness/target.ts';
@@ -14,18 +14,20 @@ export async function openTargetLine(target: Target, node: NodeInfo): Promise<Li
     close: () => void client.close().catch(() => {}),
     async request(args) {
       const words = args.map((each) => Buffer.from(each as Uint8Array).toString());
-      // The prompt itself asks for this.
+      // The REPL sends this to render its prompt.
       if (words[0] === 'HERMES' && words[1] === 'STATUS') return bulk('{"state":"serving"}');
       const op = operationOf(words);
       if (op !== undefined && target.operations.includes(op.f))
         return replyOf(op, await ask(client, op));
       const does = target.operations.filter((f) => f in FORMS).map((f) => FORMS[f]);
-      return failed(`${target.name} has no such operation here. It has: ${does.join(', ')}`);
+      return failed(
+        `${target.name} does not support this operation. It supports: ${does.join(', ')}`,
+      );
     },
   };
 }
 
-/** Operations that the user can ask for, and how. */
+/** The usage of each operation that the REPL offers. */
 const FORMS: Readonly<Record<string, string>> = {
   read: 'read KEY',
   write: 'write KEY VALUE',
@@ -34,7 +36,7 @@ const FORMS: Readonly<Record<string, string>> = {
   append: 'append KEY VALUE',
 };
 
-/** The operation that a line asks for. Keys and values are whole numbers. Undefined: it asks for something else. */
+/** Parses a command whose keys and values are integers. Returns undefined for any other command. */
 function operationOf([command = '', ...rest]: readonly string[]): Op | undefined {
   const numbers = rest.map((word) => (/^-?\d+$/.test(word) ? Number(word) : Number.NaN));
   const [key = Number.NaN, value = Number.NaN] = numbers;
@@ -57,10 +59,10 @@ function ask(client: Client, op: Op): Promise<Outcome> {
 }
 
 function replyOf({ f, value }: Op, outcome: Outcome): Reply {
-  if (outcome.type === 'info') return failed(`${outcome.error}; nobody knows whether it happened`);
+  if (outcome.type === 'info') return failed(`${outcome.error}; the outcome is indeterminate`);
   if (outcome.type === 'fail') return failed(outcome.error);
   if (f === 'read') return valueReply(outcome.value);
-  // The prompt expects the former value.
+  // The REPL expects the previous value.
   if (f === 'cas') return valueReply((value as readonly Value[])[0] ?? null);
   return outcome.result === undefined ? { type: 'simple', text: 'OK' } : valueReply(outcome.result);
 }

@@ -1,50 +1,50 @@
-/** The words of the prompt, with texts for `help` and completion. Anything else is sent to the replica as a command. */
+/** The REPL's commands, with their help and completion. Any other input is sent to the replica. */
 import { wrap } from '../../base/wrap.ts';
 import { COMMANDS } from '../../kv/resp/resp-table.ts';
 
 export interface Word {
   readonly word: string;
-  /** A letter that can be typed instead. */
+  /** A one-letter abbreviation. */
   readonly short?: string;
   readonly takes: string;
   readonly does: string;
 }
 
-/** Words that the prompt carries out itself. */
+/** The commands that the REPL executes itself. */
 export const OWN_WORDS = [
-  { word: 'read', short: 'r', takes: 'KEY', does: 'the value of a key' },
-  { word: 'write', short: 'w', takes: 'KEY VALUE', does: 'set it' },
+  { word: 'read', short: 'r', takes: 'KEY', does: 'read a key' },
+  { word: 'write', short: 'w', takes: 'KEY VALUE', does: 'write a key' },
   {
     word: 'cas',
     short: 'c',
     takes: 'KEY OLD NEW',
-    does: 'set it to NEW if it is OLD (nil: if it is absent)',
+    does: 'write NEW if the value is OLD (nil: if the key is absent)',
   },
-  { word: 'connect', takes: 'NODE', does: 'talk to another node from now on' },
-  { word: 'trace', takes: 'on|off', does: 'every node writes what it does (hermes diagram)' },
-  { word: 'help', takes: '[COMMAND]', does: 'this, or a command of the replica' },
-  { word: 'quit', short: 'q', takes: '', does: 'leave; the cluster goes on' },
+  { word: 'connect', takes: 'NODE', does: 'switch to another node' },
+  { word: 'trace', takes: 'on|off', does: 'trace every node, for hermes diagram' },
+  { word: 'help', takes: '[COMMAND]', does: 'list the commands, or describe one' },
+  { word: 'quit', short: 'q', takes: '', does: 'exit; the cluster keeps running' },
 ] as const satisfies readonly Word[];
 
-/** Commands of `hermes cluster`, for the cluster of this prompt. */
+/** The `hermes cluster` subcommands, which apply to the REPL's cluster. */
 export const CLUSTER_WORDS = [
-  { word: 'status', takes: '', does: 'every node: state, view, keys' },
-  { word: 'partition', takes: 'n1 / n2 n3', does: 'cut the sides from each other' },
-  { word: 'fault', takes: 'KIND[:SHAPE] …', does: 'any other fault' },
-  { word: 'heal', takes: '', does: 'undo every fault' },
-  { word: 'pause', takes: 'NODE', does: 'stop its process (SIGSTOP)' },
-  { word: 'resume', takes: 'NODE', does: 'let it go on' },
-  { word: 'kill', takes: 'NODE', does: 'kill it (SIGKILL)' },
-  { word: 'restart', takes: 'NODE', does: 'start it again' },
-  { word: 'join', takes: '[--node NODE]', does: 'a brand-new node, or one that left' },
-  { word: 'leave', takes: 'NODE', does: 'let it go in good order' },
-  { word: 'replace', takes: 'NODE', does: 'put a new node in its place' },
-  { word: 'logs', takes: '[NODE]', does: 'its last lines' },
+  { word: 'status', takes: '', does: "show each node's state, view and key count" },
+  { word: 'partition', takes: 'n1 / n2 n3', does: 'partition the network between the groups' },
+  { word: 'fault', takes: 'KIND[:SHAPE] …', does: 'inject any other fault' },
+  { word: 'heal', takes: '', does: 'heal all faults' },
+  { word: 'pause', takes: 'NODE', does: 'pause a node (SIGSTOP)' },
+  { word: 'resume', takes: 'NODE', does: 'resume a paused node' },
+  { word: 'kill', takes: 'NODE', does: 'kill a node (SIGKILL)' },
+  { word: 'restart', takes: 'NODE', does: 'restart a node' },
+  { word: 'join', takes: '[--node NODE]', does: 'add a new node, or one that left' },
+  { word: 'leave', takes: 'NODE', does: 'remove a node gracefully' },
+  { word: 'replace', takes: 'NODE', does: 'replace a node with a new one' },
+  { word: 'logs', takes: '[NODE]', does: "show the end of a node's log" },
 ] as const satisfies readonly Word[];
 
 export type OwnWord = (typeof OWN_WORDS)[number]['word'];
 
-/** The prompt's own word for what was typed: the word or its letter. */
+/** Resolves a built-in command from its name or abbreviation. */
 export function ownWord(typed: string): OwnWord | undefined {
   const lower = typed.toLowerCase();
   const found = OWN_WORDS.find((entry: Word) => entry.word === lower || entry.short === lower);
@@ -55,16 +55,16 @@ export function isClusterWord(typed: string): boolean {
   return CLUSTER_WORDS.some(({ word }) => word === typed.toLowerCase());
 }
 
-/** All words, or the help on one of them or on a command of the replica. Undefined: there is no such word. */
+/** Lists all commands, or describes one. Returns undefined for an unknown command. */
 export function helpText(about: string | undefined): string | undefined {
   if (about !== undefined) return commandHelp(about);
   const commands = [...COMMANDS.keys()].map((name) => name.toUpperCase()).join(' ');
   return [
-    'Here:',
+    'REPL commands:',
     ...OWN_WORDS.map(line),
-    'On the cluster (as hermes cluster …):',
+    'Cluster commands (as in hermes cluster …):',
     ...CLUSTER_WORDS.map(line),
-    'On the node, as any Redis client sends them:',
+    'Replica commands (as from any Redis client):',
     ...wrap(commands, 76).map((row) => `  ${row}`),
   ].join('\n');
 }
@@ -83,20 +83,22 @@ function line({ word, short, takes, does }: Word): string {
   return `  ${`${names} ${takes}`.padEnd(26)}${does}`;
 }
 
-/** Words that take names of nodes. */
+/** The commands that take node names. */
 const TAKES_NODES: ReadonlySet<string> = new Set(
   [...OWN_WORDS, ...CLUSTER_WORDS].flatMap(({ word, takes }) =>
     /NODE|n1/.test(takes) ? word : [],
   ),
 );
 
-/** What may follow other words. */
+/** The fixed arguments of other commands. */
 const CHOICES: ReadonlyMap<string, readonly string[]> = new Map([
   ['trace', ['on', 'off']],
   ['hermes', ['STATUS', 'VIEW', 'PEEK', 'VERBOSE', 'TRACE']],
 ]);
 
-/** Completions and the text that they replace, as node:readline wants them. `keys`: those used so far. */
+/**
+ * Returns the completions and the text that they replace, as node:readline expects. `keys` are the keys used so far.
+ */
 export function complete(
   typed: string,
   nodes: readonly string[],
@@ -119,7 +121,7 @@ function firstWords(begun: string): string[] {
   const own = [...OWN_WORDS, ...CLUSTER_WORDS].map(({ word }) => word);
   const lower = begun.toLowerCase();
   const commands = [...COMMANDS.keys()].filter((name) => !own.includes(name as OwnWord));
-  // Commands are completed in the case in which they were begun.
+  // Completions keep the case that the user started with.
   const cased = begun !== lower ? commands.map((name) => name.toUpperCase()) : commands;
   return [...own, ...cased]
     .filter((word) => word.toLowerCase().startsWith(lower))

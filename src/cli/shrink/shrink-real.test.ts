@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Verdict } from '../../checkers/verdict.ts';
 import { isLike, triesFor } from './shrink-real.ts';
 
-test('a plan gets as many tries as its luck so far asks for, within reason', () => {
+test('derives the number of tries from the failure rate so far, up to a limit', () => {
   const usual = 3;
   expect(triesFor(1, 1, usual)).toBe(3);
   expect(triesFor(8, 8, usual)).toBe(1);
@@ -10,7 +10,7 @@ test('a plan gets as many tries as its luck so far asks for, within reason', () 
   expect(triesFor(1, 40, usual)).toBe(9);
 });
 
-test('wrong values are alike however they show; what fails inside is not', () => {
+test('treats all client-visible anomalies as alike, but not internal failures', () => {
   const invalid = (type: string): Verdict => ({
     valid: false,
     checker: 'linearizable',

@@ -1,6 +1,6 @@
 /**
- * Shrinks plans on real clusters, where a failing plan does not fail every time. How often the plans so far failed
- * decides how many runs a smaller one gets before it counts as harmless.
+ * Shrinks plans on real clusters, where a failing plan does not fail every time. The failure rate of earlier plans
+ * determines how many runs a smaller plan gets before it counts as passing.
  */
 import { cp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -17,18 +17,18 @@ import type { Shown, Trial } from '../../harness/shrink/shrink-trial.ts';
 
 export interface RealTrialOptions extends Stops {
   readonly system: string | undefined;
-  /** How often a plan is run before it counts as harmless, as long as little is known of how often it fails. */
+  /** The number of runs before a plan counts as passing, while its failure rate is still unknown. */
   readonly tries: number;
   readonly over: () => boolean;
-  /** Further time in which the smallest plan is run to count how often it fails, ms. */
+  /** The extra time for measuring the failure rate of the smallest plan. */
   readonly countForMs: number;
 }
 
-/** Accepted probability that a plan which fails as often as those before it is taken for harmless. */
+/** The accepted probability of mistaking a plan for passing when it fails as often as its predecessors. */
 const MISSED = 0.1;
-/** Runs of the smallest plan in all, to tell how often it fails. */
+/** The total number of runs that measure the failure rate of the smallest plan. */
 const COUNTED = 10;
-/** The first plan gets this many times the usual runs: without its failure there is nothing to shrink. */
+/** The first plan gets this multiple of the usual runs, because there is nothing to shrink unless it fails. */
 const FIRST = 3;
 
 export class RealTrial implements Trial {
@@ -36,11 +36,11 @@ export class RealTrial implements Trial {
   readonly #anomaly: string;
   readonly #into: RunFolder;
   readonly #o: RealTrialOptions;
-  /** Plans that were run as often as they should and never failed. */
+  /** The plans that passed all their runs. */
   readonly #harmless = new Set<string>();
-  /** The last run that failed, and how often its plan failed in how many runs. */
+  /** The last failed run, with the failure and run counts of its plan. */
   #failed: { readonly dir: string; failures: number; tries: number } | undefined;
-  /** Failures and runs of all plans that failed. */
+  /** The failure and run counts, summed over all plans that failed. */
   #failures = 0;
   #runs = 0;
 
@@ -51,7 +51,7 @@ export class RealTrial implements Trial {
   }
 
   async attempt(plan: ExplicitPlan): Promise<ExplicitPlan | undefined> {
-    // Without operations clients see nothing wrong.
+    // Clients cannot observe an anomaly without any operations.
     if (plan.operations.length === 0 && !INSIDE.has(this.#anomaly)) return undefined;
     const text = JSON.stringify(plan);
     if (this.#harmless.has(text)) return undefined;
@@ -60,7 +60,7 @@ export class RealTrial implements Trial {
         ? this.#o.tries * FIRST
         : triesFor(this.#failures, this.#runs, this.#o.tries);
     for (let tries = 1; tries <= most && !this.#o.over(); tries++) {
-      // Not several clusters at a time: they would slow each other down.
+      // Clusters run one at a time, because they would slow each other down.
       const failed = await this.#try(plan);
       if (failed === undefined) continue;
       this.#failed = { dir: failed.folder.dir, failures: 1, tries };
@@ -72,7 +72,7 @@ export class RealTrial implements Trial {
     return undefined;
   }
 
-  /** For clients whose operations depend on earlier answers: other operations of another run may fail again. */
+  /** Regenerates the operations, for workloads in which they depend on earlier responses. */
   async again(plan: Plan): Promise<ExplicitPlan | undefined> {
     for (let i = 1; i <= this.#o.tries && !this.#o.over(); i++) {
       const failed = await this.#try(plan);
@@ -85,7 +85,7 @@ export class RealTrial implements Trial {
 
   async show(plan: ExplicitPlan, into: RunFolder): Promise<Shown> {
     const failed = this.#failed;
-    if (failed === undefined) throw new Error('nothing is shown that has not failed');
+    if (failed === undefined) throw new Error('no failed run to show');
     const { interrupt, countForMs } = this.#o;
     const endMs = performance.now() + countForMs;
     while (failed.tries < COUNTED && !interrupt.aborted && performance.now() < endMs) {
@@ -109,7 +109,7 @@ export class RealTrial implements Trial {
     };
   }
 
-  /** Runs the plan once; undefined: it does not fail as it should. */
+  /** Runs the plan once, and returns the result if it fails in the expected way. */
   async #try(plan: Plan): Promise<FuzzResult | undefined> {
     this.tries++;
     const { system, interrupt, abort } = this.#o;
@@ -130,19 +130,19 @@ export class RealTrial implements Trial {
   }
 }
 
-/**
- * How often to run a plan, so that one that fails as often as those before it (`failures` in `runs` runs) is hardly
- * ever missed. Has an upper limit.
- */
+/** Returns how many runs make it unlikely to miss a plan that fails at the rate `failures / runs`, up to a limit. */
 export function triesFor(failures: number, runs: number, usual: number): number {
   const rate = (failures + 1) / (runs + 2);
   return Math.min(Math.ceil(Math.log(MISSED) / Math.log(1 - rate)), usual * FIRST);
 }
 
-/** Anomalies that are not about what clients saw. Each type is a failure of its own. */
+/** The anomalies that clients do not observe. Each type counts as a distinct failure. */
 const INSIDE: ReadonlySet<string> = new Set(['crash', 'stuck', 'invariant', 'log-pattern']);
 
-/** True: it failed in the same way. What clients see counts as one kind: timing decides which anomaly shows. */
+/**
+ * Whether the verdict shows the same failure. All client-visible anomalies count as one, because timing decides which
+ * of them appears.
+ */
 export function isLike(verdict: Verdict, anomaly: string): boolean {
   if (verdict.valid !== false) return false;
   const kind = (type: string): string => (INSIDE.has(type) ? type : 'seen');

@@ -1,7 +1,7 @@
 /**
- * `hermes shrink RUN`: finds the smallest plan that still fails as the run did, how often it fails, and draws a
- * message diagram of what goes wrong. A simulated plan fails every time, so it is shrunk until nothing more can go,
- * and then step by step. A plan on a real cluster fails sometimes, so each candidate is run several times.
+ * Implements `hermes shrink RUN`: finds the smallest plan that fails as the run did, measures how often it fails, and
+ * draws a sequence diagram. A simulated plan fails every time, so it is shrunk to a minimum and then step by step. A
+ * real plan fails only sometimes, so each candidate runs several times.
  */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -32,28 +32,28 @@ import { simulatePlan } from '../../kv/simulate/simulate-plan.ts';
 import type { Stops } from '../../harness/runner/stops.ts';
 
 export interface ShrinkRequest extends Stops {
-  /** As `locate` takes it. */
+  /** The run, in any form that `locate` accepts. */
   readonly run: string | undefined;
   readonly store: string;
   readonly system: string | undefined;
-  /** Real clusters: how often a candidate is run before it counts as harmless. */
+  /** On real clusters, the number of runs before a candidate counts as passing. */
   readonly tries: number;
   readonly timeLimitS: number;
-  /** A line of progress. */
+  /** Prints a line of progress. */
   readonly note: (line: string) => void;
 }
 
-/** Share of the time that is added for counting how often the smallest plan fails. */
+/** The fraction of the time limit that is added for measuring the failure rate of the smallest plan. */
 const COUNTING = 0.5;
 
-/** Throws a `UserError` where there is nothing to shrink, or the run does not fail again. */
+/** Throws a `UserError` if the run is not invalid or does not fail again. */
 export async function shrinkRun(request: ShrinkRequest): Promise<ShrinkResult> {
   const { folder, plan, results } = await readRun(request.run, request.store);
   const found = results?.valid === false ? mainAnomaly(results.anomalies) : undefined;
   if (found === undefined)
     throw new UserError(
-      `${folder.dir} is not known to be invalid: there is nothing to shrink.`,
-      'hermes check judges it; hermes fuzz --bug read-while-invalid makes a run that is.',
+      `${folder.dir} has no invalid verdict, so there is nothing to shrink.`,
+      'Check it with hermes check, or record an invalid run with hermes fuzz --bug read-while-invalid.',
     );
   const { history } = await readHistory(folder.history);
   const first = explicit(plan, history.events);
@@ -75,22 +75,22 @@ export async function shrinkRun(request: ShrinkRequest): Promise<ShrinkResult> {
   if (start === undefined) {
     await rm(into.dir, { recursive: true, force: true });
     throw new UserError(
-      `the plan of ${folder.dir} did not show "${anomaly}" again in ${trial.tries} tries.`,
-      'Try more often: --tries 20.',
+      `the plan of ${folder.dir} did not reproduce "${anomaly}" in ${trial.tries} tries.`,
+      'Allow more runs, for example with --tries 20.',
     );
   }
   const attempts = new Attempts();
   const best = await shrinkPlan(start, {
-    attempt: (candidate) => attempts.try('leaving out more', () => trial.attempt(candidate)),
+    attempt: (candidate) => attempts.try('shrinking further', () => trial.attempt(candidate)),
     hints: simulated
       ? hintsOf(results?.evidence ?? [])
       : realHintsOf(results?.anomalies ?? [], history.events, found),
     onTry: progressOf(request, trial),
-    // The smallest so far is kept whatever breaks.
+    // After an error, the smallest plan so far is kept.
     over: () => attempts.failed.length > 0 || over(),
   });
   request.abort.throwIfAborted();
-  const shown = await attempts.try('drawing it', () => trial.show(best, into, attempts));
+  const shown = await attempts.try('drawing the diagram', () => trial.show(best, into, attempts));
   await attempts.try(`writing ${into.plan}`, () =>
     writeWhole(into.plan, [`${JSON.stringify(best, null, 2)}\n`]),
   );
@@ -113,7 +113,7 @@ const NOTHING_SHOWN: Shown = {
   diagram: '',
 };
 
-/** On a real cluster a run takes long, so the first hint keeps only the operations of one anomaly. */
+/** Real runs are slow, so the first hint keeps only the operations of one anomaly. */
 function realHintsOf(
   anomalies: readonly Anomaly[],
   events: readonly HistoryEvent[],
@@ -123,14 +123,17 @@ function realHintsOf(
   return [onlyThese(evidence), ...hintsOf(evidence)];
 }
 
-/** Hints from the evidence: the key that is wrong, and when that was seen. */
+/** Derives hints from the evidence: the offending keys and the time of the anomaly. */
 function hintsOf(evidence: readonly HistoryEvent[]): ((plan: ExplicitPlan) => ExplicitPlan)[] {
   if (evidence.length === 0) return [];
   const keys = new Set(evidence.map(({ key }) => key as number));
   return [until(Math.max(...evidence.map(({ time }) => time))), onlyKeys(keys)];
 }
 
-/** The anomaly to look for: with invariants off the run goes on, and clients may see what broke inside. */
+/**
+ * Chooses the anomaly to preserve. With invariants disabled the run continues, and clients may observe the internal
+ * failure.
+ */
 async function clientsAnomaly(
   plan: ExplicitPlan,
   found: string,
@@ -141,7 +144,7 @@ async function clientsAnomaly(
   return verdict.valid === false ? (mainAnomaly(verdict.anomalies) ?? found) : found;
 }
 
-/** The anomaly that tells most: what clients saw rather than an invariant that broke inside. */
+/** Prefers a client-visible anomaly to a violated invariant. */
 function mainAnomaly(anomalies: readonly { readonly type: string }[]): string | undefined {
   const types = anomalies.map(({ type }) => type);
   return types.find((type) => type !== 'invariant') ?? types[0];
@@ -156,13 +159,13 @@ function progressOf(
     const text = sizeText(sizeOf(best));
     const isNews = smaller && text !== last;
     last = text;
-    // Simulated runs are quick: only progress is worth a line.
+    // Simulated runs are fast, so only improvements are printed.
     if (isNews || best.sim === undefined)
       note(`  after ${trial.tries} tries: ${isNews ? '' : 'still '}${text}`);
   };
 }
 
-/** `2 faults, 5 operations, 1 key, 2 clients, 3 nodes`. */
+/** Formats a size such as `2 faults, 5 operations, 1 key, 2 clients, 3 nodes`. */
 export function sizeText(size: PlanSize): string {
   return Object.entries(size)
     .map(([names, n]: [string, number]) => `${n} ${n === 1 ? names.slice(0, -1) : names}`)

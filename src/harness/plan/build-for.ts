@@ -1,4 +1,4 @@
-/** Which build of another system is tested: one of this machine or of others, or one in a container image. */
+/** Selects the build of a third-party system: local, on remote hosts, or in a container image. */
 import { UserError } from '../../base/user-error.ts';
 import { buildOnHosts } from '../cluster/hosts/far-build.ts';
 import { buildInImage, type PlaceSettings } from '../cluster/runtimes.ts';
@@ -6,7 +6,7 @@ import { type Build, chosenBuild } from '../target/find-program.ts';
 import { usedAs } from '../target/used-as.ts';
 import type { Target } from '../target.ts';
 
-/** Undefined: the target names no programs. Throws a `UserError` where there is no such build. */
+/** Returns undefined if the target names no executables. Throws a `UserError` if the build does not exist. */
 export function buildFor(
   runtime: string,
   target: Target,
@@ -16,17 +16,17 @@ export function buildFor(
   if (runtime !== 'docker') return chosenBuild(target, bin);
   if (bin === undefined) return buildInImage(target, containers);
   throw new UserError(
-    `--bin ${bin} is a file of this machine, which containers do not have.`,
-    'Name an image that has your build, --image REF, or choose --runtime netns or process.',
+    `--bin ${bin} is a local file, which containers cannot access.`,
+    'Use --image with an image that contains your build, or choose --runtime netns or process.',
   );
 }
 
-/** The target in this mode and build. */
+/** Returns the target configured for a mode and build. */
 export function usedIn(
   runtime: string,
   target: Target,
   chosen: Parameters<typeof usedAs>[1],
 ): Target {
-  // The path of a program in an image is the target's own affair.
+  // Inside an image, the target locates its own executable.
   return usedAs(target, runtime === 'docker' ? { ...chosen, build: undefined } : chosen);
 }

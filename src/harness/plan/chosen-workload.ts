@@ -1,4 +1,4 @@
-/** The workload of a run: the one that was asked for, or the first that the replicas' protocol serves. */
+/** Selects the requested workload, or else the first one that the system supports. */
 import { UserError } from '../../base/user-error.ts';
 import type { Workload } from '../clients/workload.ts';
 import { planBugs } from './make-plan.ts';
@@ -8,8 +8,8 @@ import type { Loaded } from '../../base/modules/user-module.ts';
 import type { Subject } from '../subject.ts';
 
 /**
- * Throws a `UserError` where our own replicas do not serve all that it needs, unless `--mix` says what to leave
- * out: a run that leaves out half of a workload unasked would look like more than it is.
+ * For a subject with `strictWorkloads`, throws a `UserError` if an operation is unsupported, unless `--mix` says what
+ * to omit. Silently dropping half of a workload would overstate what was tested.
  */
 export async function chosenWorkload(
   request: PlanRequest,
@@ -25,8 +25,8 @@ export async function chosenWorkload(
   if (missing.length === 0 || request.mix !== undefined) return found;
   const fitting = (await allOf(isServed)).map(({ value }) => value.name);
   throw new UserError(
-    `the workload ${found.value.name} needs ${missing.join(', ')}, which ${subject.target.name} does not serve.`,
-    `Choose one that fits with --workload: ${fitting.join(', ')}.`,
+    `the workload ${found.value.name} needs ${missing.join(', ')}, which ${subject.target.name} does not support.`,
+    `Choose a supported one with --workload: ${fitting.join(', ')}.`,
   );
 }
 
@@ -35,7 +35,7 @@ async function allOf(isServed: (f: string) => boolean): Promise<Loaded<Workload>
   return all.filter(({ value }) => value.needs.every(isServed));
 }
 
-/** The default workload, if it is served, which it nearly always is; else the first that is. */
+/** Returns the default workload if it is supported, or else the first one that is. */
 async function firstOf(isServed: (f: string) => boolean): Promise<Loaded<Workload>> {
   const usual = await loadWorkload(WORKLOADS[0] as string);
   return usual.value.needs.every(isServed) ? usual : ((await allOf(isServed))[0] ?? usual);

@@ -59,7 +59,7 @@ describe('a plan', () => {
     expect([simulated.initialCheck, simulated.final.writeMs]).toEqual([undefined, undefined]);
   });
 
-  test('says where the check goes beyond what the system promises', () => {
+  test('has a caveat if the check exceeds what the system promises', () => {
     const modes = [
       { name: 'primary', promises: ['linearizable'], about: '', caveat: 'Failovers lose writes.' },
       {
@@ -77,7 +77,7 @@ describe('a plan', () => {
     );
   });
 
-  test('has every default written out, is JSON, and does not change', () => {
+  test('contains every default, serializes to JSON and is frozen', () => {
     const made = plan({});
     expect(made.nodes).toHaveLength(5);
     expect(made).toMatchObject({ seed: 7, ops: 2000, clients: { count: 5, pacing: 'bursts' } });
@@ -88,7 +88,7 @@ describe('a plan', () => {
     expect(plan({})).toEqual(made);
   });
 
-  test('faults go on as long as there is work, at so many operations per client and second', () => {
+  test('schedules faults for the estimated duration of the workload', () => {
     const endS = (request: PlanRequest): number =>
       Math.max(...plan(request).faults.map(({ atNs, forNs }) => atNs + forNs)) / 1e9;
     expect(endS({ ops: 20_000, concurrency: '10' })).toBeGreaterThan(35);
@@ -99,16 +99,16 @@ describe('a plan', () => {
     expect(endS({ ops: 20_000, timeLimitS: 15 })).toBeLessThanOrEqual(15);
   });
 
-  test('without faults: closed loop', () => {
+  test('uses closed-loop pacing without faults', () => {
     expect(plan({ nemesis: ['none'] })).toMatchObject({ faults: [], clients: { pacing: 'max' } });
   });
 
-  test('the default faults are those that can be done', () => {
+  test('uses only the default faults that the runtime supports', () => {
     const unable = { ...able, messages: 'no frames', pause: 'not ours' };
     expect(plan({}, { able: unable }).nemesis).toEqual(['partition', 'disconnect']);
   });
 
-  test('clients per node, rates, limits of time', () => {
+  test('handles clients per node, rates and time limits', () => {
     expect(plan({ concurrency: '2n', nodes: 3 }).clients.count).toBe(6);
     expect(plan({ rate: '50', timeLimitS: 10, nemesis: ['none'] })).toMatchObject({
       ops: 500,
@@ -127,11 +127,11 @@ describe('a plan', () => {
     });
   });
 
-  test('a mix names what it changes; the rest is 0', () => {
+  test('gives weight 0 to operations that --mix omits', () => {
     expect(plan({ mix: 'write=5' }).workload.mix).toEqual({ read: 0, write: 5 });
   });
 
-  test('a planted bug brings what it needs, unless something else was asked for', () => {
+  test('applies the settings that an injected bug needs, unless flags override them', () => {
     const mortal = { workload: rmw as Workload, able: { ...able, kill: true } as Capabilities };
     const uncounted = plan({ bugs: ['M21'] }, mortal);
     expect(uncounted).toMatchObject({
@@ -154,7 +154,7 @@ describe('a plan', () => {
     expect(other.nodes).toHaveLength(4);
   });
 
-  test('all of them can wait for an operation that clients make', () => {
+  test('lets faults wait for an operation of the workload', () => {
     const waiting = plan({ nemesis: ['pause'], nemesisAfter: 'write' }).faults;
     expect(waiting).toEqual(
       plan({ nemesis: ['pause'] }).faults.map((f) => ({ ...f, after: 'write' })),
@@ -162,7 +162,7 @@ describe('a plan', () => {
     expect(waiting.length).toBeGreaterThan(0);
   });
 
-  test("a user's nemesis stands beside the built-in ones", () => {
+  test("combines a user's nemesis with the built-in ones", () => {
     const mine: Nemesis = {
       name: 'mine',
       schedule: (random, [node = '']) => [
@@ -188,20 +188,20 @@ describe('a plan', () => {
   });
 });
 
-describe('what stops here', () => {
+describe('invalid requests', () => {
   test.each<[string, PlanRequest, RegExp]>([
     ['kill', { nemesis: ['kill'] }, /stranger/],
     ['loss where there are no packets', { nemesis: ['loss'] }, /no packets/],
-    ['an operation that nobody makes', { nemesisAfter: 'fly' }, /make no such operation/],
+    ['an operation that nobody makes', { nemesisAfter: 'fly' }, /has no such operation/],
     ['a bug that nobody planted', { bugs: ['M99'] }, /no bug "M99"/],
     ['no nodes', { nodes: 0 }, /--nodes 0/],
     ['nodes with gaps', { nodes: ['n1', 'n3'] }, /without gaps/],
-    ['concurrency', { concurrency: 'many' }, /no number of clients/],
+    ['concurrency', { concurrency: 'many' }, /expected a number of clients/],
     ['rate', { rate: '-3' }, /no rate/],
     ['distribution', { keyDistribution: 'normal' }, /--key-dist/],
-    ['mix', { mix: 'read=1,fly=2' }, /no such weight/],
+    ['mix', { mix: 'read=1,fly=2' }, /has no such operation/],
     ['an empty mix', { mix: 'read=0' }, /no operation/],
-    ['option', { options: ['warp=9'] }, /no such option/],
+    ['option', { options: ['warp=9'] }, /unknown option/],
     ['ops', { ops: 0 }, /--ops/],
     ['scale', { timeScale: 0 }, /--time-scale/],
   ])('%s', (_, request, message) => {
@@ -209,18 +209,20 @@ describe('what stops here', () => {
     expect(() => plan(request)).toThrow(message);
   });
 
-  test('a workload or a mix that needs what the system does not have', () => {
+  test('rejects a workload or mix that needs unsupported operations', () => {
     const counter = { operations: ['add', 'read'], system: 'counter' };
-    expect(() => plan({ mix: 'write=1' }, counter)).toThrow(/--mix asks for write, which counter/);
+    expect(() => plan({ mix: 'write=1' }, counter)).toThrow(/--mix includes write, which counter/);
     const bare = { ...workload, mix: {} };
     expect(() => plan({}, { ...counter, workload: bare })).toThrow(
       /mine needs write, which counter/,
     );
-    expect(() => plan({}, counter)).toThrow(/mine changes nothing in a way that counter has/);
+    expect(() => plan({}, counter)).toThrow(
+      /counter supports none of the updates in the workload mine/,
+    );
     expect(plan({ mix: 'read=1' }, counter).workload.mix).toEqual({ read: 1, write: 0 });
   });
 
-  test('the mode is in the plan with what it promises, unless it is the usual one', () => {
+  test('records the mode and its guarantees, unless it is the default', () => {
     const strong = { name: 'quorum', promises: ['linearizable'], about: 'asks a majority' };
     const weak = { name: 'local', promises: ['monotonic-reads'], about: 'asks one' };
     const modes = [strong, weak];
@@ -230,15 +232,15 @@ describe('what stops here', () => {
       name: 'local',
       promises: ['monotonic-reads'],
     });
-    expect(() => plan({ mode: 'best' }, { modes })).toThrow(/no such way to use hermes/);
+    expect(() => plan({ mode: 'best' }, { modes })).toThrow(/hermes has no such mode/);
   });
 
-  test('bugs of a foreign system', () => {
+  test('rejects --bug for a third-party system', () => {
     expect(() => plan({ bugs: ['M1'] }, external)).toThrow(/only into the built-in store/);
   });
 });
 
-test('the line that repeats a run holds what was asked for, quoted for a shell', () => {
+test('the repeat command contains the requested flags, quoted for a shell', () => {
   const request: PlanRequest = {
     bugs: ['M1', 'M2'],
     nodes: 3,

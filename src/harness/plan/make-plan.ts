@@ -1,6 +1,6 @@
 /**
- * Flags and a seed → a frozen plan with every default written out. Unknown names and combinations that
- * make no sense stop here, with a `UserError`.
+ * Builds a frozen plan from flags and a seed, with every default written out. Unknown names and invalid combinations
+ * are rejected here.
  */
 import { MAX_NODES, nodeId, nodeName } from '../../base/node-name.ts';
 import type { NodeName } from '../../base/operation.ts';
@@ -32,19 +32,22 @@ const DEFAULT_CLIENTS = 5;
 const DEFAULT_OPS = 2000;
 const DEFAULT_KEYS = 10;
 const DEFAULT_OPS_PER_KEY = 1000;
-/** Time for the operations that are left after the last fault. */
+/** The time allowed for the operations that remain after the last fault. */
 const DEFAULT_LIMIT_MS = 60_000;
 const CLIENT_TIMEOUT_MS = 1500;
 const REJOIN_MS = 30_000;
 const FINAL_TIMEOUT_MS = 10_000;
 const FINAL_WRITE_MS = 30_000;
 const INITIAL_CHECK_MS = 5000;
-/** With `--time-limit` and faults but without `--ops`, every fault of a long run still gets its share. */
+/**
+ * The operation rate with `--time-limit` and faults but without `--ops`, so that every fault of a long run overlaps
+ * some operations.
+ */
 const OPS_PER_SECOND = 100;
-/** Operations with `--time-limit`, but without `--ops` and faults: more than there is time for. */
+/** The operation count with `--time-limit` but without `--ops` or faults. The time limit ends the run first. */
 const MANY_OPS = 1_000_000;
 
-/** Throws a `UserError` on what a person can mend. */
+/** Throws a `UserError` for an invalid request. */
 export function makePlan(asked: PlanRequest, seed: number, context: PlanContext): Plan {
   const { subject } = context;
   const bugs = planBugs(asked.bugs ?? [], subject);
@@ -127,7 +130,7 @@ export function makePlan(asked: PlanRequest, seed: number, context: PlanContext)
   });
 }
 
-/** Bugs by name or by number in the zoo, in the order given. */
+/** Resolves bugs by name or number, in the given order. */
 export function planBugs(names: readonly string[], subject: Subject): readonly InjectableBug[] {
   return names.map((name) => {
     if (subject.findBug !== undefined) return subject.findBug(name);
@@ -138,7 +141,7 @@ export function planBugs(names: readonly string[], subject: Subject): readonly I
   });
 }
 
-/** The mode to use. Left out of the plan if it is the system's first and promises linearizability alone. */
+/** Resolves the mode. The plan omits it if it is the default and promises only linearizability. */
 export function planMode(
   name: string | undefined,
   { modes, system }: Pick<PlanContext, 'modes' | 'system'>,
@@ -146,10 +149,10 @@ export function planMode(
   const mode = name === undefined ? modes[0] : modes.find((one) => one.name === name);
   if (mode === undefined && name !== undefined)
     throw new UserError(
-      `--mode ${name}: there is no such way to use ${system}.`,
+      `--mode ${name}: ${system} has no such mode.`,
       modes.length === 0
-        ? 'Leave it out.'
-        : `There are: ${modes.map((one) => `${one.name} (${one.about})`).join('; ')}.`,
+        ? 'Remove the flag.'
+        : `Available modes: ${modes.map((one) => `${one.name} (${one.about})`).join('; ')}.`,
     );
   const plain =
     mode === modes[0] && mode?.promises.every((name) => name === 'linearizable') === true;
@@ -177,7 +180,7 @@ function needsInitialCheck(request: PlanRequest, context: PlanContext): boolean 
   return request.skipInitialCheck !== true && !isTrusted && context.module === undefined;
 }
 
-/** Removes store-wide operations from the default mix. Those that `--mix` names are refused when the run starts. */
+/** Removes store-wide operations from the default mix. Those that `--mix` names are rejected when the run starts. */
 function planStoreWide(
   mix: Plan['workload']['mix'],
   request: PlanRequest,
@@ -195,19 +198,19 @@ function planPanicPatterns(texts: readonly string[] | undefined): Pick<Plan, 'pa
   return { panicPatterns: texts.filter((text) => text !== 'none') };
 }
 
-/** Throws a `UserError` on a name that no check has. */
+/** Throws a `UserError` for an unknown checker or model. */
 function planExpect(names: readonly string[] | undefined): Pick<Plan, 'expect'> {
   if (names === undefined || names.length === 0) return {};
   const odd = names.find((name) => !CHECKER_NAMES.includes(name) && !isConsistencyModel(name));
   if (odd === undefined) return { expect: names };
   const known = [...CHECKER_NAMES, ...MODEL_NAMES];
   throw new UserError(
-    `--expect ${odd}: no check has this name.`,
-    `${didYouMean(odd, known)}Choose linearizable or another of --checker, or a consistency model: docs/checkers.md lists them.`,
+    `--expect ${odd}: unknown checker or consistency model.`,
+    `${didYouMean(odd, known)}Choose a checker such as linearizable, or a consistency model; docs/checkers.md lists them.`,
   );
 }
 
-/** The request, completed by what the planted bugs need where nothing was asked for. */
+/** Fills unset fields of the request with the settings that the injected bugs need. */
 function withNeeds(request: PlanRequest, bugs: readonly InjectableBug[]): PlanRequest {
   const needs = bugs.flatMap(({ run }) => (run === undefined ? [] : [run]));
   type Need = (typeof needs)[number];
@@ -237,8 +240,8 @@ function planNodes(wanted: PlanRequest['nodes']): readonly NodeName[] {
   const ids = wanted.map((name) => nodeId(name));
   if (new Set(wanted).size !== wanted.length || ids.some((id, i) => id !== i)) {
     throw new UserError(
-      `--nodes ${wanted.join(',')}: nodes are n1, n2, … without gaps.`,
-      'Give a number: --nodes 5.',
+      `Invalid --nodes "${wanted.join(',')}": expected n1, n2, … without gaps.`,
+      'You can also give a count: --nodes 5.',
     );
   }
   return wanted;
@@ -249,8 +252,8 @@ function planClients(wanted: string | undefined, nodes: number): number {
   const [, number, perNode] = /^(\d+)(n?)$/.exec(text) ?? [];
   if (number === undefined)
     throw new UserError(
-      `--concurrency ${text} is no number of clients.`,
-      'Examples: 5, or 2n for twice the number of nodes.',
+      `Invalid --concurrency "${text}": expected a number of clients.`,
+      'For example: 5, or 2n for two per node.',
     );
   return whole('--concurrency', Number(number) * (perNode === 'n' ? nodes : 1), 1, 10_000);
 }
@@ -261,8 +264,8 @@ function planPacing(rate: string | undefined, faults: boolean): Plan['clients'][
   const opsPerSecond = Number(rate);
   if (Number.isFinite(opsPerSecond) && opsPerSecond > 0) return { opsPerSecond };
   throw new UserError(
-    `--rate ${rate} is no rate.`,
-    'Operations per second, as --rate 200, or --rate max.',
+    `Invalid --rate "${rate}": expected operations per second, or max.`,
+    'For example: --rate 200',
   );
 }
 
@@ -302,7 +305,7 @@ export function planOptions(
     const [, name = '', value = 'true'] = /^\s*([\w-]+)(?:=(true|false|\d+))?\s*$/.exec(part) ?? [];
     if (!known.includes(name)) {
       throw new UserError(
-        `--option ${part.trim()}: there is no such option.`,
+        `--option ${part.trim()}: unknown option.`,
         `Options: ${known.join(', ') || 'none for this system'}.`,
       );
     }

@@ -1,4 +1,4 @@
-/** Where the nodes of a run are: in a new cluster, in one that runs already, or in the simulator. */
+/** Decides where a run's nodes are: in a new cluster, in an existing one, or in the simulator. */
 import type { NodeName } from '../../base/operation.ts';
 import type { Workload } from '../clients/workload.ts';
 import { refuseSettings } from '../cluster/docker/docker-settings.ts';
@@ -14,16 +14,16 @@ import type { PlanRequest } from './plan-request.ts';
 import type { Subject } from '../subject.ts';
 
 export interface OpenOptions {
-  /** Unique among the clusters of this user; also the prefix of the run's keys. */
+  /** A name that is unique among this user's clusters. It also prefixes the run's keys. */
   readonly run: string;
   readonly logDir: string;
-  /** Each replica writes a trace to a file in `logDir`. `true`: refuse replicas that cannot. */
+  /** Whether each replica writes a trace to `logDir`. With `true`, a system that cannot is rejected. */
   readonly trace: boolean | 'if possible';
   readonly onPhase: (phase: string) => void;
   readonly signal: AbortSignal;
 }
 
-/** Where the nodes are, and what can be done to them. */
+/** The location of the nodes, and the faults that it supports. */
 export interface Place {
   readonly runtime: string;
   readonly able: Capabilities;
@@ -43,12 +43,11 @@ export async function placeOf(
   return ownCluster(request, probe);
 }
 
-/** The runtime that was asked for, by flag or by the environment. */
+/** Returns the runtime that the flag or the environment requests. */
 function askedRuntime(request: PlanRequest): string {
   return request.runtime ?? process.env['HERMES_RUNTIME'] ?? 'auto';
 }
 
-/** True: the run is simulated, and no process is started. */
 export function isSimulated(request: PlanRequest): boolean {
   return request.cluster === undefined && askedRuntime(request) === 'sim';
 }
@@ -60,8 +59,8 @@ function simulatedCluster(
 ): Place {
   if (simulator === undefined)
     throw new UserError(
-      `--runtime sim cannot run ${request.system}: it runs machines, not programs.`,
-      'Leave out --target for our own replicas, or choose process, netns or docker.',
+      `--runtime sim cannot run ${request.system}: it simulates only the built-in store.`,
+      'Remove --target, or choose the runtime process, netns or docker.',
     );
   refuseSettings(request, 'sim');
   refuseHosts(request.hosts, 'sim');
@@ -107,7 +106,7 @@ async function runningCluster(name: string, target: Target): Promise<Place> {
   };
 }
 
-/** Nodes that run already, wherever that is. */
+/** Uses nodes that hermes did not start. */
 function othersCluster(addresses: string, target: Target): Place {
   return {
     runtime: `address ${redactAddresses(addresses)}`,

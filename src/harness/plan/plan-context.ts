@@ -1,4 +1,3 @@
-/** What a plan needs to know besides the request. */
 import type { Mode } from '../../base/mode.ts';
 import type { NodeName, OpName } from '../../base/operation.ts';
 import type { Build } from '../target/find-program.ts';
@@ -7,41 +6,41 @@ import type { Nemesis } from '../nemesis/fault.ts';
 import type { Capabilities } from '../target.ts';
 import type { Subject } from '../subject.ts';
 
-/** What was found out about the system, the machine and the user's files. */
+/** The facts about the system, the machine and the user's files that planning needs besides the request. */
 export interface PlanContext {
   readonly version: string;
   readonly commit: string;
   readonly runtime: string;
-  /** Other machines on which the nodes run. */
+  /** The remote hosts on which the nodes run. */
   readonly hosts?: readonly string[];
-  /** The system under test: `hermes`, or a user's target. */
+  /** The name of the system under test. */
   readonly system: string;
-  /** Where a foreign system's target came from. */
+  /** The file that defines a user's target. */
   readonly target?: { readonly path: string; readonly sha256: string };
-  /** For a foreign system: which build of its program. */
+  /** The server executable of a third-party system. */
   readonly build?: Build;
-  /** Path of a user's program that makes the requests. */
+  /** The path of the `--client` program. */
   readonly client?: string;
   readonly operations: readonly OpName[];
-  /** Operations that would affect data of others, because hermes did not start the nodes. */
+  /** The operations that would affect other data, because hermes did not start the nodes. */
   readonly storeWide?: readonly OpName[];
   /** The target's own patterns for panics in its logs. */
   readonly panicPatterns?: readonly RegExp[];
-  /** Ways to use it, the default first; empty: there is one, and it is linearizable. */
+  /** The supported modes, with the default first. Without any, the system must be linearizable. */
   readonly modes: readonly Mode[];
-  /** The mode in which a running cluster was started; absent: nobody chose one. */
+  /** The mode that was chosen when a running cluster was started. */
   readonly mode?: string | undefined;
-  /** Number of nodes where none is asked for; absent: 5. */
+  /** The default number of nodes, if it is not 5. */
   readonly usualNodes?: number;
-  /** Time in which a node that leads is replaced; absent: shorter than any fault. */
+  /** The time needed to replace a failed leader. If it is absent, any fault is assumed to last longer. */
   readonly failoverMs?: number;
   readonly subject: Subject;
   readonly able: Capabilities;
   readonly workload: Workload;
-  /** Where a user's workload came from. */
+  /** The file that defines a user's workload. */
   readonly module?: { readonly path: string; readonly sha256: string };
-  /** Users' nemeses, by the word of `--nemesis` that named them. */
+  /** The user's nemeses, keyed by their `--nemesis` argument. */
   readonly nemeses: ReadonlyMap<string, Nemesis>;
-  /** Nodes of a running cluster; undefined: one is made. */
+  /** The nodes of an existing cluster. */
   readonly nodes?: readonly NodeName[];
 }

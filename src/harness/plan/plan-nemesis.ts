@@ -1,4 +1,4 @@
-/** The part of a plan that says what breaks: the schedule, from words, planted bugs, or by default. */
+/** Plans the fault schedule from `--nemesis`, from the injected bugs' needs, or from the defaults. */
 import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -11,22 +11,19 @@ import { joins } from './plan-workload.ts';
 import type { PlanRequest } from './plan-request.ts';
 import type { InjectableBug } from '../subject.ts';
 
-/** The kinds of faults in a run that asks for none in particular, as far as they can be done. */
+/** The default kinds of faults. Those that the runtime does not support are omitted. */
 export const DEFAULT_NEMESIS = ['partition', 'pause', 'kill', 'disconnect', 'messages'] as const;
 
-/** The same for a single node with a disk. */
+/** The default faults for a single durable node. */
 const ALONE = ['pause:all', 'kill:all'] as const;
 
-/** About as long as a schedule of `makeSchedule` is by default. */
+/** The approximate default length of a schedule from `makeSchedule`. */
 const DEFAULT_SCHEDULE_NS = 12e9;
 
-/** Operations per second that a client gets done between faults, on a machine that does other things too. */
+/** The estimated operations per second of one client between faults, on a moderately busy machine. */
 const OPS_PER_CLIENT_SECOND = 50;
 
-/**
- * How long faults go on, in ns: as long as clients work. Undefined: no longer than the schedule of a
- * run that asks for nothing in particular.
- */
+/** Estimates the duration of the workload in nanoseconds. Returns undefined if the default schedule is long enough. */
 export function workNs(
   { ops, rate, timeLimitS }: Pick<PlanRequest, 'ops' | 'rate' | 'timeLimitS'>,
   clients: number,
@@ -38,7 +35,7 @@ export function workNs(
   return seconds * 1e9 <= DEFAULT_SCHEDULE_NS ? undefined : Math.round(seconds * 1e9);
 }
 
-/** The schedule, and the words that ask for it again. */
+/** Returns the schedule, and the `--nemesis` arguments that reproduce it. */
 export function planNemesis(
   request: PlanRequest,
   bugs: readonly InjectableBug[],
@@ -88,7 +85,10 @@ export function planNemesis(
   };
 }
 
-/** The faults as they wait for the operation that was asked for. Throws a `UserError` if clients make none such. */
+/**
+ * Makes each fault wait for the `--nemesis-after` operation. Throws a `UserError` if the workload has no such
+ * operation.
+ */
 function aimed(
   faults: Schedule['faults'],
   { nemesisAfter: after }: PlanRequest,
@@ -101,8 +101,8 @@ function aimed(
     : [...new Set([...needs, ...Object.keys(mix)])];
   if (made.includes(after)) return faults.map((fault) => ({ ...fault, after }));
   throw new UserError(
-    `--nemesis-after ${after}: clients of the workload ${name} make no such operation.`,
-    `They make: ${made.join(', ')}.`,
+    `--nemesis-after ${after}: the workload ${name} has no such operation.`,
+    `Its operations are: ${made.join(', ')}.`,
   );
 }
 
@@ -110,7 +110,7 @@ function inOrder(faults: Schedule['faults']): Schedule['faults'] {
   return [...faults].sort((a, b) => a.atNs - b.atNs).map((fault, i) => ({ ...fault, id: i + 1 }));
 }
 
-/** Keeps only as many kinds of faults as there is time for, where each lasts as long as a fail-over. */
+/** Keeps only as many kinds of faults as fit into the run, given that each must outlast a failover. */
 function fitting(
   mix: FaultChoice[],
   durationNs: number | undefined,
@@ -123,7 +123,7 @@ function fitting(
   return mix.filter((choice) => kept.includes(choice));
 }
 
-/** A single node with a disk may be killed, since its data stays. */
+/** A single durable node may be killed, because it keeps its data. */
 function forOne(
   choice: FaultChoice,
   { subject }: PlanContext,
@@ -135,7 +135,7 @@ function forOne(
     : choice;
 }
 
-/** What the planted bugs need, or the usual kinds; those that cannot be done here are left out. */
+/** Returns the faults that the injected bugs need, or else the supported default kinds. */
 function defaultMix(
   bugs: readonly InjectableBug[],
   { able, subject }: PlanContext,

@@ -1,17 +1,17 @@
-/** Numbers that came from flags. */
+/** Validates numeric flags. */
 import { UserError } from '../../base/user-error.ts';
 
-/** The number if it is whole and in range. Throws a `UserError` that names the flag. */
+/** Throws a `UserError` that names the flag unless `x` is an integer in range. */
 export function whole(flag: string, x: number, low: number, high: number): number {
   if (Number.isInteger(x) && x >= low && x <= high) return x;
   throw new UserError(
     `${flag} ${x} is out of range.`,
-    `A whole number from ${low} to ${high.toLocaleString('en-US')}.`,
+    `Expected an integer from ${low} to ${high.toLocaleString('en-US')}.`,
   );
 }
 
-/** The number if it is above 0. Throws a `UserError` that names the flag. */
+/** Throws a `UserError` that names the flag unless `x` is positive. */
 export function positive(flag: string, x: number): number {
   if (Number.isFinite(x) && x > 0) return x;
-  throw new UserError(`${flag} ${x} is out of range.`, 'A number above 0.');
+  throw new UserError(`${flag} ${x} is out of range.`, 'Expected a number greater than 0.');
 }

@@ -1,6 +1,6 @@
 /**
- * What a person asked for: flags as they were given, undefined where one was left out. Together with a seed it gives
- * the line that repeats a run.
+ * The flags of a run as the user gave them; omitted flags are undefined. Together with a seed, they determine the
+ * command that repeats the run.
  */
 import { redactAddresses, redactArguments } from '../../base/secrets.ts';
 import { shellWord } from '../../base/shell-word.ts';
@@ -8,57 +8,57 @@ import type { NodeName } from '../../base/operation.ts';
 
 export interface PlanRequest {
   readonly protocol?: string | undefined;
-  /** Way of use, by name. */
+  /** The name of a consistency mode of the system. */
   readonly mode?: string | undefined;
   readonly bugs?: readonly string[] | undefined;
-  /** How many, or which (`n1`, `n2`, …). */
+  /** A node count, or node names (`n1`, `n2`, …). */
   readonly nodes?: number | readonly NodeName[] | undefined;
   readonly runtime?: string | undefined;
-  /** Names of other machines, as ssh knows them, on which the nodes run. */
+  /** The SSH hosts on which the nodes run. */
   readonly hosts?: readonly string[] | undefined;
-  /** Containers: URL of the engine, cores and memory of each node. */
+  /** The URL of the Docker engine. `cpus` and `memory` limit each container. */
   readonly dockerHost?: string | undefined;
   readonly cpus?: string | undefined;
   readonly memory?: string | undefined;
-  /** `hermes`, or the path of a user's target. */
+  /** The name of a built-in target, or the path of a user's target. */
   readonly system?: string | undefined;
-  /** Path of that system's program, in place of the installed one. */
+  /** The server executable to use instead of the installed one. */
   readonly bin?: string | undefined;
-  /** Container image that has that program. */
+  /** The container image that contains the server. */
   readonly image?: string | undefined;
-  /** Further arguments of that program. */
+  /** Additional arguments for the server. */
   readonly args?: readonly string[] | undefined;
-  /** Path of a program that makes the clients' requests, in place of the target's own client. */
+  /** The path of a program that sends the requests instead of the target's client. */
   readonly client?: string | undefined;
-  /** What the check demands, in place of what the system promises. */
+  /** The checkers or consistency models to apply instead of the system's own guarantees. */
   readonly expect?: readonly string[] | undefined;
-  /** Where clients find nodes that somebody else started: `host:port,host:port`. */
+  /** The addresses of nodes that hermes did not start, as `host:port,host:port`. */
   readonly address?: string | undefined;
-  /** Name of a running cluster to work on. */
+  /** The name of a running cluster to test. */
   readonly cluster?: string | undefined;
-  /** A built-in name, or the path of a user's file. */
+  /** The name of a built-in workload, or the path of a user's workload. */
   readonly workload?: string | undefined;
-  /** `read=50,write=30,cas=20`. */
+  /** The relative weights of the operations, such as `read=50,write=30,cas=20`. */
   readonly mix?: string | undefined;
   readonly keys?: number | undefined;
   readonly opsPerKey?: number | undefined;
-  /** `uniform` or `zipf:0.99`. */
+  /** Either `uniform` or a Zipf exponent such as `zipf:0.99`. */
   readonly keyDistribution?: string | undefined;
   readonly valueBytes?: number | undefined;
-  /** The most micro-operations in a transaction. */
+  /** The maximum number of micro-operations in a transaction. */
   readonly maxTxnLength?: number | undefined;
-  /** `5`, or `2n`: twice the number of nodes. */
+  /** The number of clients, such as `5`, or `2n` for two per node. */
   readonly concurrency?: string | undefined;
   readonly ops?: number | undefined;
   readonly timeLimitS?: number | undefined;
   /** Operations per second, or `max`. */
   readonly rate?: string | undefined;
-  /** In the grammar of `--nemesis`, or paths of users' modules. */
+  /** The faults in the syntax of `--nemesis`, or paths of users' modules. */
   readonly nemesis?: readonly string[] | undefined;
   readonly nemesisIntervalS?: number | undefined;
-  /** Name of an operation: faults strike right after one. */
+  /** The operation right after which each fault is injected. */
   readonly nemesisAfter?: string | undefined;
-  /** `o3=true,mlt=3`. */
+  /** Protocol options, such as `o3=true,mlt=3`. */
   readonly options?: readonly string[] | undefined;
   readonly timeScale?: number | undefined;
   /** Allows operations that affect data beyond the run's keys on nodes that hermes did not start. */
@@ -69,7 +69,7 @@ export interface PlanRequest {
   readonly panicPatterns?: readonly string[] | undefined;
 }
 
-/** The flag of `hermes fuzz` for each wish, in the order of the line that repeats a run. */
+/** The `hermes fuzz` flag for each field, in the order in which the repeat command lists them. */
 export const FLAGS = {
   cluster: 'cluster',
   system: 'target',
@@ -120,7 +120,7 @@ export function withoutSecrets(request: PlanRequest): PlanRequest {
   };
 }
 
-/** What a person asked for beside the plan. */
+/** The flags that affect a run but are not part of its plan. */
 export interface RunManner {
   readonly allowMissingFaults?: boolean | undefined;
   readonly stopOnViolation?: boolean | undefined;
@@ -132,7 +132,7 @@ export interface RunManner {
   };
 }
 
-/** The line that repeats a run, or a batch (`1..20`). Paths are kept as they were given, and secrets are masked. */
+/** Builds the command that repeats a run or a batch (`1..20`). Paths are kept as given, and secrets are masked. */
 export function againLine(
   asked: PlanRequest,
   seed: number | string,
@@ -145,7 +145,7 @@ export function againLine(
   };
   for (const [field, flag] of Object.entries(FLAGS)) {
     const value = request[field as keyof PlanRequest];
-    // With "=", since most arguments begin with dashes.
+    // The "=" form is needed because most server arguments start with a dash.
     if (field === 'args')
       for (const arg of request.args ?? []) words.push(shellWord(`--arg=${arg}`));
     else if (field === 'panicPatterns')

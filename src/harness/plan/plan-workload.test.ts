@@ -1,4 +1,4 @@
-/** Transactions in plans: who gets how long ones, and what is said to those who cannot have them. */
+/** Tests how plans choose and validate the transaction length. */
 import { describe, expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
 import listAppend from '../../../workloads/list-append.ts';
@@ -16,25 +16,25 @@ const hermes = {
 const bank = { system: 'bank', operations: ['txn'] } as unknown as PlanContext;
 
 describe('--max-txn-length', () => {
-  test('a system with transactions gets some, four long unless asked otherwise', () => {
+  test('defaults to four micro-operations on a system with transactions', () => {
     expect(planTxnLength(undefined, lists, bank)).toEqual({ txnLength: 4 });
     expect(planTxnLength(9, lists, bank)).toEqual({ txnLength: 9 });
     expect(() => planTxnLength(1001, lists, bank)).toThrow(UserError);
   });
 
-  test('and needs no single operations for them', () => {
+  test('needs only the txn operation from such a system', () => {
     expect(planMix(undefined, lists, bank)).toEqual(lists.mix);
     expect(planMix('append=3', lists, bank)).toEqual({ read: 0, append: 3 });
-    expect(() => planMix(undefined, rmw as Workload, bank)).toThrow('changes nothing in a way');
+    expect(() => planMix(undefined, rmw as Workload, bank)).toThrow('supports none of the updates');
   });
 
-  test('a workload that could only read is refused, but by --mix', () => {
+  test('rejects a read-only workload unless --mix asks for it', () => {
     const register = { ...bank, operations: ['read', 'write'] } as PlanContext;
-    expect(() => planMix(undefined, lists, register)).toThrow('changes nothing in a way that bank');
+    expect(() => planMix(undefined, lists, register)).toThrow('bank supports none of the updates');
     expect(planMix('read=1', lists, register)).toEqual({ read: 1, append: 0 });
   });
 
-  test('hermes orders each key by itself: one micro-operation, and the reason for no more', () => {
+  test('allows only one micro-operation on the built-in store', () => {
     expect(planTxnLength(undefined, lists, hermes)).toEqual({});
     expect(planTxnLength(1, lists, hermes)).toEqual({});
     expect(() => planTxnLength(2, lists, hermes)).toThrow(
@@ -42,7 +42,7 @@ describe('--max-txn-length', () => {
     );
   });
 
-  test('other workloads and systems without transactions are told apart', () => {
+  test('distinguishes a workload without transactions from a system without them', () => {
     expect(() => planTxnLength(2, rmw as Workload, bank)).toThrow(
       'the workload rmw has no transactions',
     );
@@ -50,7 +50,7 @@ describe('--max-txn-length', () => {
     expect(() => planTxnLength(2, lists, plain)).toThrow('bank does not name txn');
   });
 
-  test('stands in the line that repeats the run', () => {
+  test('appears in the repeat command', () => {
     expect(againLine({ workload: 'list-append', maxTxnLength: 3 }, 7)).toBe(
       'hermes fuzz --workload list-append --max-txn-length 3 --seed 7',
     );

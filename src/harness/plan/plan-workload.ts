@@ -1,4 +1,4 @@
-/** The part of a plan that says what clients do: weights of operations, distribution of keys. */
+/** Plans the workload: the operation weights, the transaction length and the key distribution. */
 import type { OpName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { Workload } from '../clients/workload.ts';
@@ -7,25 +7,25 @@ import type { PlanContext } from './plan-context.ts';
 import type { Plan } from './plan.ts';
 import { whole } from './plan-numbers.ts';
 
-/** Throws a `UserError` where the system lacks an operation that cannot be left out of the mix. */
+/** Throws a `UserError` if the system lacks an operation that the workload cannot do without. */
 export function checkNeeds(workload: Workload, { operations, system }: PlanContext): void {
   // An operation that has a weight can be left out of the mix.
   const missing = workload.needs.filter((f) => !(f in workload.mix) && !operations.includes(f));
   if (missing.length === 0) return;
   throw new UserError(
-    `the workload ${workload.name} needs ${missing.join(', ')}, which ${system} does not have.`,
-    `${system} has: ${operations.join(', ')}. Choose another workload with --workload.`,
+    `the workload ${workload.name} needs ${missing.join(', ')}, which ${system} does not support.`,
+    `${system} supports: ${operations.join(', ')}. Choose another workload with --workload.`,
   );
 }
 
-/** Weights as asked for; by default the workload's own, without operations the system does not have. */
+/** Returns the requested weights, or else the workload's defaults without the unsupported operations. */
 export function planMix(
   text: string | undefined,
   workload: Workload,
   context: PlanContext,
 ): Readonly<Record<string, number>> {
   const { system } = context;
-  // With transactions the workload's operations become parts of one, the only kind that the system needs.
+  // In a transactional run, the workload's operations become micro-operations, so the system needs only `txn`.
   const operations = joins(workload, context)
     ? (Object.keys(workload.mix) as OpName[])
     : context.operations;
@@ -34,14 +34,14 @@ export function planMix(
   if (Object.keys(workload.mix).length === 0) return mix;
   const used = Object.keys(mix).filter((f) => mix[f] !== 0);
   const missing = used.filter((f) => !operations.includes(f));
-  // Reads alone show nothing: only who asks for them by --mix gets them.
+  // Reads alone prove nothing, so a read-only mix must be requested explicitly.
   const changes = used.some((f) => f !== 'read') || (text !== undefined && used.length > 0);
   if (changes && missing.length === 0) return mix;
   throw new UserError(
     missing.length > 0
-      ? `--mix asks for ${missing.join(', ')}, which ${system} does not have.`
-      : `the workload ${workload.name} changes nothing in a way that ${system} has.`,
-    `${system} has: ${operations.join(', ')}. Choose another workload with --workload.`,
+      ? `--mix includes ${missing.join(', ')}, which ${system} does not support.`
+      : `${system} supports none of the updates in the workload ${workload.name}.`,
+    `${system} supports: ${operations.join(', ')}. Choose another workload with --workload.`,
   );
 }
 
@@ -55,7 +55,7 @@ export function usedOperations(
   return [...new Set([...needs, ...Object.keys(mix)])].filter((f) => mix[f] !== 0);
 }
 
-/** True: clients can run the workload on this system. */
+/** Whether the system can run the workload. */
 export function fits(
   workload: Workload,
   { name: system, operations }: Pick<Target, 'name' | 'operations'>,
@@ -70,16 +70,16 @@ export function fits(
   }
 }
 
-/** Default for the longest transaction, in micro-operations, as in Elle's own workloads. */
+/** The default maximum transaction length, as in Elle's workloads. */
 const DEFAULT_TXN_LENGTH = 4;
 const TXN_LENGTH_MAX = 1000;
 
-/** Does the workload make transactions, and does the system have them? */
+/** Whether both the workload and the system use transactions. */
 export function joins({ transactions }: Workload, { operations }: PlanContext): boolean {
   return transactions === true && operations.includes('txn');
 }
 
-/** Throws a `UserError` where several micro-operations are asked for and there are no transactions. */
+/** Throws a `UserError` if several micro-operations are requested without transactions. */
 export function planTxnLength(
   asked: number | undefined,
   workload: Workload,
@@ -93,11 +93,11 @@ export function planTxnLength(
   if (workload.transactions !== true)
     throw new UserError(
       `--max-txn-length ${asked}: the workload ${workload.name} has no transactions.`,
-      'Choose one that has: --workload list-append, or rw-register.',
+      'Choose --workload list-append or rw-register.',
     );
   throw new UserError(
     `--max-txn-length ${asked}: ${context.system} does not support multi-key transactions.`,
-    'Leave it at 1 (an append, a write or a read each), or test a system with transactions: --target ./target.ts, with txn among its operations.',
+    'Use a length of 1, or test a target whose operations include txn.',
   );
 }
 
@@ -114,16 +114,16 @@ function askedMix(text: string, workload: Workload): Record<string, number> {
     const [, f = '', weight] = /^\s*([\w-]+)=(\d+)\s*$/.exec(part) ?? [];
     if (weight === undefined || !known.includes(f)) {
       throw new UserError(
-        `--mix ${part.trim()}: the workload ${workload.name} has no such weight.`,
-        `Its operations with their defaults: ${mixText(workload.mix)}.`,
+        `--mix ${part.trim()}: the workload ${workload.name} has no such operation.`,
+        `Its operations and default weights are ${mixText(workload.mix)}.`,
       );
     }
     mix[f] = Number(weight);
   }
   if (Object.values(mix).every((weight) => weight === 0))
     throw new UserError(
-      '--mix leaves no operation to do.',
-      `Give one of them a weight: ${mixText(workload.mix)}.`,
+      '--mix gives every operation the weight 0.',
+      `Give at least one a positive weight, as in ${mixText(workload.mix)}.`,
     );
   return mix;
 }
@@ -134,13 +134,13 @@ function mixText(mix: Readonly<Record<string, number>>): string {
     .join(',');
 }
 
-/** `uniform`, or `zipf:` and an exponent above 0. */
+/** Parses `uniform`, or `zipf:` with a positive exponent. */
 export function planDistribution(text: string): Plan['workload']['distribution'] {
   if (text === 'uniform') return text;
   const exponent = /^zipf:(\d+(?:\.\d+)?)$/.exec(text)?.[1];
   if (exponent !== undefined && Number(exponent) > 0) return { zipf: Number(exponent) };
   throw new UserError(
-    `--key-dist ${text} is not known.`,
-    'Choose uniform, or zipf with an exponent: zipf:0.99.',
+    `Invalid --key-dist "${text}": expected uniform or zipf:EXPONENT.`,
+    'For example: --key-dist zipf:0.99',
   );
 }

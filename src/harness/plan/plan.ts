@@ -1,4 +1,4 @@
-/** Everything that is needed to repeat a run, as JSON, with every default written out. */
+/** Everything that is needed to repeat a run, with every default written out. It is stored as `plan.json`. */
 import type { Mode } from '../../base/mode.ts';
 import type { NodeName, OpName } from '../../base/operation.ts';
 import type { Build } from '../target/find-program.ts';
@@ -14,24 +14,24 @@ export interface Plan {
   readonly commit: string;
   readonly seed: number;
   readonly protocol: string;
-  /** How the system is used, and what it promises then; absent: every operation is linearizable. */
+  /** The mode and its guarantees. If it is absent, every operation must be linearizable. */
   readonly mode?: Pick<Mode, 'name' | 'promises'>;
-  /** What the check demands instead of those promises, by names of checkers and consistency models. */
+  /** The checkers and consistency models that replace the mode's guarantees. */
   readonly expect?: readonly string[];
   /** Says where the check demands more than the vendor promises. */
   readonly caveat?: string;
   readonly bugs: readonly string[];
   readonly system: string;
-  /** The file of a foreign system's target; absent: our own replicas, or a plan of an earlier version. */
+  /** The file that defines a user's target. Older plans may lack it. */
   readonly target?: { readonly path: string; readonly sha256: string };
-  /** For a foreign system: which build of its program. */
+  /** The server executable of a third-party system. */
   readonly build?: Build;
   /** Additional arguments of the server, with secrets masked. */
   readonly args?: readonly string[];
-  /** Path of a user's program that makes the requests; absent: the target's own client does. */
+  /** The path of the `--client` program. */
   readonly client?: string;
   readonly runtime: string;
-  /** Other machines on which the nodes run, by the names that ssh knew; absent: this one. */
+  /** The SSH hosts on which the nodes run, if they do not run locally. */
   readonly hosts?: readonly string[];
   readonly nodes: readonly NodeName[];
   readonly options: Readonly<Record<string, boolean | number>>;
@@ -42,9 +42,9 @@ export interface Plan {
     readonly sha256?: string;
     readonly mix: Readonly<Record<string, number>>;
     readonly valueBytes: number;
-    /** True: values are 1, 2, 3, …; absent: the long ones of earlier plans. */
+    /** If set, written values are 1, 2, 3, …; older plans use long values. */
     readonly shortValues?: true;
-    /** The most micro-operations in a transaction; absent: there are no transactions. */
+    /** The maximum number of micro-operations in a transaction, if the run uses transactions. */
     readonly txnLength?: number;
   };
   readonly clients: {
@@ -54,13 +54,13 @@ export interface Plan {
   };
   readonly ops: number;
   readonly timeLimitMs: number;
-  /** As asked for, in the grammar of `--nemesis`. */
+  /** The requested faults, in the syntax of `--nemesis`. */
   readonly nemesis: readonly string[];
   readonly faults: readonly Fault[];
   readonly skipped: Schedule['skipped'];
-  /** The conditions of a simulated run; absent: the run is real. */
+  /** The network and disk conditions, if the run is simulated. */
   readonly sim?: SimConditions;
-  /** All operations of a shrunk plan; absent: the workload makes them. */
+  /** The explicit operations of a shrunk plan. Otherwise the workload generates them. */
   readonly operations?: readonly PlannedOperation[];
   /** Operations of the workload that are left out because they affect data beyond the run's keys. */
   readonly withheld?: readonly OpName[];

@@ -5,7 +5,7 @@ import { parseShard, seedsOfShard, shardInfo } from './shard.ts';
 
 const range = (count: number): number[] => Array.from({ length: count }, (_, i) => 5 + i);
 
-test('every seed is in exactly one shard, in order, and shards differ by one seed at most', () => {
+test('assigns each seed to exactly one shard, in order, with sizes that differ by at most one', () => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 300 }), fc.integer({ min: 1, max: 300 }), (count, of) => {
       fc.pre(of <= count);
@@ -18,18 +18,18 @@ test('every seed is in exactly one shard, in order, and shards differ by one see
   );
 });
 
-test('more shards than seeds are refused, in each shard alike', () => {
+test('rejects more shards than seeds, in every shard', () => {
   for (const part of [1, 4])
     expect(() => seedsOfShard(range(3), { part, of: 4 })).toThrow('3 seeds cannot be split into 4');
 });
 
-test('--shard is a part and a number of parts', () => {
+test('parses --shard as an index and a count', () => {
   expect(parseShard('2/6')).toEqual({ part: 2, of: 6 });
   for (const wrong of ['0/3', '4/3', '1', '1/', 'a/b', '1/2/3', '-1/2', '1.5/2', ''])
-    expect(() => parseShard(wrong), wrong).toThrow('is no part of a batch');
+    expect(() => parseShard(wrong), wrong).toThrow('expected INDEX/COUNT');
 });
 
-test('the plan of a shard is that of its batch, by whatever way the same thing was asked for', async () => {
+test('gives equivalent requests the same plan hash', async () => {
   const asked = { runtime: 'sim', nodes: 3, ops: 50 } as const;
   const infoOf = async (request: object, manner = {}) =>
     shardInfo({ part: 2, of: 2 }, range(7), await prepareTest({ ...asked, ...request }), manner);

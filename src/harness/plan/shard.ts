@@ -1,6 +1,6 @@
 /**
- * A part of a batch of seeds, so that many machines share the work: each runs the same command with another
- * `--shard i/n`, and `hermes merge` joins what they print.
+ * Splits a batch of seeds across machines. Each runs the same command with a different `--shard i/n`, and `hermes
+ * merge` combines their output.
  */
 import { createHash } from 'node:crypto';
 import { plural } from '../../base/figures.ts';
@@ -9,58 +9,57 @@ import { makePlan } from './make-plan.ts';
 import { againLine, type RunManner } from './plan-request.ts';
 import type { TestSetup } from './test-setup.ts';
 
-/** Part `part` of `of`, from 1. */
+/** Shard number `part` out of `of`, counted from 1. */
 export interface Shard {
   readonly part: number;
   readonly of: number;
 }
 
-/** What a shard says of itself in the document that `--json` prints: enough to join it with the other shards. */
+/** The metadata in a shard's `--json` output that is needed to merge it with the others. */
 export interface ShardInfo extends Shard {
-  /** Seeds of the whole batch, as `--seeds` takes them: `1..600`. */
+  /** The seeds of the whole batch, such as `1..600`. */
   readonly seeds: string;
-  /** Number of seeds in this part. */
+  /** The number of seeds in this shard. */
   readonly count: number;
-  /** The line that does the whole batch in one process. */
+  /** The command that runs the whole batch in one process. */
   readonly again: string;
-  /** A hash that is equal for equal plans, wherever users' files lie. */
+  /** A hash of the plan that does not depend on the location of users' files. */
   readonly plan: string;
   readonly version: string;
-  /** Commit of the clone; empty outside one. */
+  /** The commit of the hermes checkout, or empty for an installed package. */
   readonly commit: string;
   readonly allowMissingFaults: boolean;
-  /** The runs that were recorded, each in a line, as a batch prints them. */
+  /** A summary line for each recorded run. */
   readonly lines: readonly string[];
-  /** The last of these runs in full; empty: none was recorded. */
+  /** The full summary of the last recorded run, or empty if there is none. */
   readonly text: string;
 }
 
-/** Reads `2/6`, as `--shard` takes it. Throws a `UserError`. */
+/** Parses the argument of `--shard`, such as `2/6`. */
 export function parseShard(text: string): Shard {
   const [, part, of] = /^(\d{1,7})\/(\d{1,7})$/.exec(text)?.map(Number) ?? [];
   if (part !== undefined && of !== undefined && part >= 1 && part <= of) return { part, of };
   throw new UserError(
-    `--shard ${text} is no part of a batch.`,
-    'The second of six parts: --shard 2/6.',
+    `Invalid --shard "${text}": expected INDEX/COUNT.`,
+    'For example, --shard 2/6 is the second of six shards.',
   );
 }
 
 /**
- * The seeds of one part. They are consecutive, so that joined parts have the order in which one process would have
- * run them. Every seed is in exactly one part, and parts differ by one seed at most. Throws a `UserError` where a
- * part would be empty.
+ * Returns a shard's seeds. They are consecutive, so that merged shards have the order of a single process, and shard
+ * sizes differ by at most one. Throws a `UserError` if a shard would be empty.
  */
 export function seedsOfShard(seeds: readonly number[], { part, of }: Shard): readonly number[] {
   if (of > seeds.length)
     throw new UserError(
       `--shard ${part}/${of}: ${plural(seeds.length, 'seed')} cannot be split into ${of} parts.`,
-      'Name more seeds, as --seeds 1..1000, or fewer parts.',
+      'Use more seeds, such as --seeds 1..1000, or fewer shards.',
     );
   const begin = (i: number): number => Math.floor((seeds.length * i) / of);
   return seeds.slice(begin(part - 1), begin(part));
 }
 
-/** What distinguishes the shards of this batch from those of others. */
+/** Returns the metadata that identifies this shard and its batch. */
 export function shardInfo(
   shard: Shard,
   all: readonly number[],
@@ -72,7 +71,7 @@ export function shardInfo(
   const { version, commit, ...plan } = makePlan(request, first, context);
   const same = {
     ...plan,
-    // Left out or reduced is what may differ between shards: each may have hosts of its own.
+    // Fields that may differ between shards, such as the hosts, are omitted or normalized.
     runtime: plan.runtime.split(' ')[0],
     hosts: plan.hosts !== undefined,
     target: plan.target?.sha256,

@@ -1,4 +1,4 @@
-/** `hermes targets`: systems of others, whether they are installed, and what fits them. */
+/** Lists the third-party targets for `hermes targets`, with their installation status, modes and workloads. */
 import type { Mode } from '../../base/mode.ts';
 import { findProgram, installLine, versionOf } from '../target/find-program.ts';
 import type { Target } from '../target.ts';
@@ -7,10 +7,10 @@ import { TARGETS, WORKLOADS, loadTarget, loadWorkload } from './user-modules.ts'
 
 export interface ListedTarget {
   readonly name: string;
-  /** Path of its program; null: not all of its programs are installed. */
+  /** The path of the server executable, or null if any required executable is missing. */
   readonly path: string | null;
   readonly version: string | null;
-  /** The line that installs what it needs. */
+  /** The command that installs the required packages. */
   readonly install: string;
   readonly modes: readonly Mode[];
   readonly workloads: readonly string[];

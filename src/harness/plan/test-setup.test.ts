@@ -6,14 +6,14 @@ test('--client with --address assumes nothing about the nodes', async () => {
   expect(context).toMatchObject({ system: 'external', protocol: undefined });
 });
 
-test('a URL is refused for a built-in client, without its password', async () => {
+test('rejects a URL for a built-in client without printing its password', async () => {
   const request = { system: 'postgres', address: 'postgres://app:hunter22@127.0.0.1:1' };
   await expect(prepareTest(request)).rejects.toThrow(
     'Invalid --address "postgres://app:***@127.0.0.1:1": expected host:port, not a URL.',
   );
 });
 
-test('a printed command is refused until its secret is filled in', async () => {
+test('rejects a printed command until its secret is filled in', async () => {
   await expect(prepareTest({ system: 'redis', args: ['--requirepass=***'] })).rejects.toThrow(
     'in place of a secret',
   );

@@ -1,6 +1,6 @@
 /**
- * What does not change between the runs of a batch: runtime, protocol, workload, what this machine can
- * do. Names are looked up and users' files loaded here, once.
+ * Prepares what all runs of a batch share: the system, the runtime, the workload and the supported faults. Names are
+ * resolved and users' files loaded once.
  */
 import { randomBytes } from 'node:crypto';
 import { join, resolve } from 'node:path';
@@ -30,7 +30,7 @@ import type { Subject } from '../subject.ts';
 export interface TestSetup {
   readonly request: PlanRequest;
   readonly context: PlanContext;
-  /** Opens the system: a new cluster, or the running one that was named. */
+  /** Starts a new cluster, or attaches to the running one that the request names. */
   open(plan: Plan, options: OpenOptions): Promise<System>;
 }
 
@@ -106,7 +106,7 @@ async function contextOf(request: PlanRequest, found: Found): Promise<PlanContex
   };
 }
 
-/** A built-in client would take a URL for a host name, and send its password to the DNS resolver. */
+/** A built-in client would treat a URL as a host name, and send its password to the DNS resolver. */
 function refuseUrls(address: string | undefined): void {
   if (address === undefined || !/[@/]/.test(address)) return;
   throw new UserError(
@@ -144,7 +144,7 @@ async function loadNemeses(texts: readonly string[]): Promise<ReadonlyMap<string
   return new Map(loaded);
 }
 
-/** True: replicas can write traces. A trace has the times of this machine's clock, so the replicas must run here. */
+/** Whether the nodes can be traced. Traces use this machine's clock, so the nodes must run locally. */
 async function canTrace(
   subject: Subject,
   { runtime, hosts }: Plan,
@@ -155,6 +155,11 @@ async function canTrace(
     hosts !== undefined || (runtime === 'docker' && !isHere((await engineOf(dockerHost)).address));
   if (!far && subject.gatherTrace !== undefined) return true;
   if (wanted === 'if possible') return false;
-  const why = far ? 'the machine of the nodes has another clock' : 'a foreign system writes none';
-  throw new UserError(`--trace: ${why}.`, 'Leave it out, or run our own replicas on this machine.');
+  const why = far
+    ? "remote nodes do not share this machine's clock"
+    : 'third-party systems do not write traces';
+  throw new UserError(
+    `--trace: ${why}.`,
+    'Remove the flag, or test the built-in store on this machine.',
+  );
 }

@@ -14,7 +14,7 @@ function file(name: string, text: string): string {
   return path;
 }
 
-test.each(WORKLOADS)('the workload %s is there under its own name', async (name) => {
+test.each(WORKLOADS)('the workload %s is registered under its own name', async (name) => {
   const { value, module } = await loadWorkload(name);
   expect(value.name).toBe(name);
   expect(module).toBeUndefined();
@@ -33,13 +33,13 @@ describe("a user's file", () => {
     ['part.ts', `export default { name: 'x', operations: [] };`, /no function ready\(\)/],
     ['name.ts', `export default { operations: [], ready() {}, connect() {} };`, /no "name"/],
     ['broken.ts', 'export default {;', /broken\.ts: /],
-  ])('%s is refused in one sentence', async (name, text, message) => {
+  ])('rejects %s with a one-sentence error', async (name, text, message) => {
     const path = file(name, text);
     await expect(loadTarget(path)).rejects.toThrow(UserError);
     await expect(loadTarget(path)).rejects.toThrow(message);
   });
 
-  test('with a model or a checker says what is missing, too', async () => {
+  test('reports the missing members of a model or checker', async () => {
     const model = (name: string, parts: string) =>
       loadModel(file(`${name}.ts`, `export default { name: 'mine', ${parts} };`));
     const rest = 'step: () => undefined, key: String';
@@ -52,7 +52,7 @@ describe("a user's file", () => {
     await expect(loadChecker(empty)).rejects.toThrow(/the checker has no function check\(\)/);
   });
 
-  test('that is not there', async () => {
+  test('reports a missing file', async () => {
     await expect(loadWorkload(join(dir, 'absent.ts'))).rejects.toThrow(/cannot be read \(ENOENT\)/);
     await expect(loadWorkload('absent')).rejects.toThrow(/no workload "absent"/);
   });

@@ -1,7 +1,4 @@
-/**
- * Workloads, nemeses and targets by name or from a user's file, which may be TypeScript. An error names what the file
- * lacks.
- */
+/** Loads workloads, nemeses and targets by name or from a user's file. */
 import { extname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { didYouMean } from '../../base/nearest.ts';
@@ -11,7 +8,7 @@ import type { Nemesis } from '../nemesis/fault.ts';
 import type { Target } from '../target.ts';
 import { isPath, type Loaded, loadFile } from '../../base/modules/user-module.ts';
 
-/** Workloads that come with the program, the default one first. */
+/** The built-in workloads, with the default first. */
 export const WORKLOADS: readonly string[] = [
   'rmw',
   'register',
@@ -28,7 +25,7 @@ export const WORKLOADS: readonly string[] = [
   'watch',
 ];
 
-/** Systems of others that come with the program. */
+/** The built-in targets for third-party systems. */
 export const TARGETS: readonly string[] = [
   'etcd',
   'postgres',
@@ -40,7 +37,6 @@ export const TARGETS: readonly string[] = [
   'zookeeper',
 ];
 
-/** A workload by name, or from a file. */
 export async function loadWorkload(name: string): Promise<Loaded<Workload>> {
   if (WORKLOADS.includes(name)) {
     const url = new URL(`../../../workloads/${name}${extname(import.meta.url)}`, import.meta.url);
@@ -49,7 +45,7 @@ export async function loadWorkload(name: string): Promise<Loaded<Workload>> {
   }
   if (!isPath(name)) {
     throw new UserError(
-      `there is no workload "${name}".`,
+      `unknown workload "${name}".`,
       `${didYouMean(name, WORKLOADS)}Choose ${WORKLOADS.join(', ')}, or give the path of a file: --workload ./mine.ts.`,
     );
   }
@@ -63,12 +59,12 @@ export async function loadWorkload(name: string): Promise<Loaded<Workload>> {
   });
 }
 
-/** A target by name, or from a file. The link proxy, in another process, loads its frames from there too. */
+/** Loads a target by name or path. The link proxy loads the same file in its own process to get the frame format. */
 export async function loadTarget(named: string): Promise<Loaded<Target>> {
   if (!isPath(named) && !TARGETS.includes(named))
     throw new UserError(
-      `there is no system "${named}".`,
-      `${didYouMean(named, TARGETS)}Leave it out for our own replicas, choose ${TARGETS.join(', ')}, or give the path of a file: --target ./mine.ts.`,
+      `unknown target "${named}".`,
+      `${didYouMean(named, TARGETS)}Choose ${TARGETS.join(', ')}, give the path of a file (--target ./mine.ts), or omit the flag to test the built-in store.`,
     );
   const path = isPath(named) ? named : fileOfTarget(named);
   const loaded = await loadFile<Target>(path, 'target', {
@@ -80,7 +76,7 @@ export async function loadTarget(named: string): Promise<Loaded<Target>> {
   const { name } = loaded.value;
   const { withSpec } = await import('../target/target-spec.ts');
   withSpec(loaded.value, { kind: 'module', path: resolve(path), name });
-  // The targets that come with the program are known by name, wherever the program lies.
+  // Built-in targets are recorded by name, so that plans do not depend on where hermes is installed.
   return isPath(named) ? loaded : { ...loaded, module: undefined };
 }
 
@@ -90,13 +86,12 @@ function fileOfTarget(name: string): string {
   );
 }
 
-/** The word that asks for a target: its name if it comes with the program, else its path. */
+/** Returns the `--target` argument for a target: its name if it is built in, or else its path. */
 export function wordOfTarget(target: { readonly name: string; readonly path: string }): string {
   const { name, path } = target;
   return TARGETS.includes(name) && path === fileOfTarget(name) ? name : path;
 }
 
-/** A nemesis from a file. */
 export function loadNemesis(path: string): Promise<Loaded<Nemesis>> {
   return loadFile(path, 'nemesis', { name: 'string', schedule: 'function' });
 }

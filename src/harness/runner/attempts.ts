@@ -1,15 +1,15 @@
 /**
- * Work that the verdict does not depend on: files, drawings, cleaning up. If it fails, this is reported beside the
- * verdict and not in its place.
+ * Runs work that the verdict does not depend on, such as writing files or cleaning up. A failure is reported alongside
+ * the verdict instead of replacing it.
  */
 import { reasonOf } from '../../base/file-error.ts';
 import { UserError } from '../../base/user-error.ts';
 
 export class Attempts {
-  /** What failed, and why: a sentence each, without its full stop. */
+  /** A sentence for each failure, without its final full stop. */
   readonly failed: string[] = [];
 
-  /** The result of the work; undefined: it failed. `what` names the work where the error is no `UserError`. */
+  /** Returns the result, or undefined on failure. `what` describes the work for errors other than a `UserError`. */
   async try<T>(what: string, work: () => T | Promise<T>): Promise<T | undefined> {
     try {
       return await work();
@@ -19,7 +19,7 @@ export class Attempts {
       return undefined;
     }
   }
-  /** True: it succeeded. */
+  /** Returns whether the work succeeded. */
   async done(what: string, work: () => Promise<void>): Promise<boolean> {
     const all = async (): Promise<true> => work().then(() => true);
     return (await this.try(what, all)) ?? false;

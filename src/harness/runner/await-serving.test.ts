@@ -5,7 +5,7 @@ import { awaitServing, type NotRecovered } from './await-serving.ts';
 
 type Said = NodeStatus['state'] | 'silent';
 
-/** A system whose nodes say what `said` says at that time, in ms. */
+/** Waits on a system whose nodes report the given status at each time, in milliseconds. */
 async function wait(said: (node: string, ms: number) => Said, withinMs = 2000) {
   const system = new MapSystem({ seed: 1, nodes: 3 });
   let looks = 0;
@@ -35,7 +35,7 @@ function statusOf(state: NodeStatus['state']): NodeStatus {
   return { state } as NodeStatus;
 }
 
-test('waits for the last node, and asks those only that were missing', async () => {
+test('waits for the last node, and polls only those that are not yet serving', async () => {
   const { result, looks, endedMs } = await wait((node, ms) =>
     node === 'n3' && ms < 450 ? (ms < 200 ? 'silent' : 'joining') : 'serving',
   );
@@ -45,19 +45,19 @@ test('waits for the last node, and asks those only that were missing', async () 
   expect(looks).toBe(3 + 5);
 });
 
-test('names those that are missing when the time is up, with what they say', async () => {
+test('lists the nodes that are not serving at the deadline, with their states', async () => {
   const { result, endedMs } = await wait((node) => (node === 'n2' ? 'joining' : 'serving'));
   expect(result).toEqual([{ node: 'n2', state: 'joining' }]);
   expect(endedMs).toBeGreaterThan(2000);
 });
 
-test('lost data does not come back, once all know that it is lost', async () => {
+test('gives up at once when all nodes have lost their data', async () => {
   const { result, endedMs } = await wait((_, ms) => (ms < 50 ? 'joining' : 'lost'));
   expect(result?.map(({ state }) => state)).toEqual(['lost', 'lost', 'lost']);
   expect(endedMs).toBeLessThan(200);
 });
 
-test('a system that says nothing of itself is not waited for', () => {
+test('does not wait for a system that reports no status', () => {
   let result: readonly NotRecovered[] | undefined;
   const system = new MapSystem({ seed: 1, nodes: 2 });
   const known = new Map([['n1', undefined]]);

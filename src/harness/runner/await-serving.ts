@@ -1,29 +1,32 @@
-/**
- * After everything was healed: nodes that were killed, cut off or taken out of the view come back by
- * themselves, each in its own time. Waits until all of them say that they serve, or the time is up.
- */
+/** Waits until every node is serving again after all faults are healed, or until the deadline. */
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import type { System } from '../target.ts';
 
-/** A node that did not come back. */
+/** A node that did not recover. */
 export interface NotRecovered {
   readonly node: NodeName;
-  /** What it says of itself; `silent`: it answers nothing. */
+  /** The state that the node reports, or `silent` if it does not respond. */
   readonly state: NodeStatus['state'] | 'silent';
 }
 
 export interface AwaitServingOptions {
   readonly system: Pick<System, 'nowNs' | 'at' | 'status'>;
   readonly nodes: readonly NodeName[];
-  /** The last status of each node. If no node ever gave one, the system has no status, and nothing is waited for. */
+  /**
+   * The last status of each node. If no node ever reported one, the system has no status and there is nothing to wait
+   * for.
+   */
   readonly known: ReadonlyMap<NodeName, NodeStatus | undefined>;
-  /** System time at which waiting ends. */
+  /** The deadline, in system time. */
   readonly untilNs: number;
 }
 
 const AGAIN_NS = 100e6;
 
-/** Calls `done` with the nodes that do not serve; at once if all have lost their data, since only a person can help. */
+/**
+ * Calls `done` with the nodes that are not serving. It does so at once if all have lost their data, because only an
+ * operator can fix that.
+ */
 export function awaitServing(
   options: AwaitServingOptions,
   done: (notRecovered: readonly NotRecovered[]) => void,

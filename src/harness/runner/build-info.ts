@@ -1,15 +1,14 @@
-/** The version of this program, and the commit if it lies in a clone. */
+/** The version of hermes, and its commit if it runs from a checkout. */
 import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 export interface BuildInfo {
   readonly version: string;
-  /** Full hash; empty outside a clone. */
+  /** The full hash, or empty outside a checkout. */
   readonly commit: string;
 }
 
-/** Reads `package.json` and, in a clone, what HEAD points to. */
 export async function buildInfo(): Promise<BuildInfo> {
   const root = await packageRoot();
   const { version } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8')) as {
@@ -18,7 +17,7 @@ export async function buildInfo(): Promise<BuildInfo> {
   return { version, commit: await headCommit(join(root, '.git')) };
 }
 
-/** Folder of the package; works from the sources and from `dist`. */
+/** Returns the package's directory, whether running from source or from `dist`. */
 export async function packageRoot(dir = dirname(fileURLToPath(import.meta.url))): Promise<string> {
   const here = await readFile(join(dir, 'package.json'), 'utf8').catch(() => undefined);
   return here === undefined && dirname(dir) !== dir ? packageRoot(dirname(dir)) : dir;

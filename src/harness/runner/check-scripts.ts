@@ -9,7 +9,7 @@ export interface Step extends Op {
   readonly expected?: readonly (Value | undefined)[] | 'mismatch';
 }
 
-/** These values differ from every length and sum, so that a client that returns its argument is noticed. */
+/** These values differ from every length and sum, so that a client that returns its argument is detected. */
 const [A, B, C] = [101, 102, 103];
 
 /**

@@ -1,6 +1,6 @@
 /**
- * Runs a user's program in place of the target's own client: one process for each client. The environment tells it
- * the address of its node, and requests reach it on standard input in Maelstrom's protocol (lin-kv, transactions).
+ * Runs a user's program instead of the target's client, with one process per client. The program gets its node's
+ * address from the environment and its requests on standard input, in Maelstrom's protocol (lin-kv and transactions).
  */
 import { once } from 'node:events';
 import { connect } from 'node:net';
@@ -19,7 +19,7 @@ import {
   requestTransaction,
 } from '../wire/node-protocol/requests.ts';
 
-/** What can be asked for in that protocol. */
+/** The operations that the protocol supports. */
 export const CLIENT_OPERATIONS = ['read', 'write', 'cas', 'txn'] as const;
 
 const INIT_MS = 10_000;
@@ -37,7 +37,7 @@ export const UNKNOWN_SYSTEM: Target = {
   connect: () => Promise.reject(new Error('this system is reached only through --client')),
 };
 
-/** The same target, with this program as its client. `log`: a file for what it writes to standard error. */
+/** Returns the target with the program as its client. The program's standard error goes to the file `log`. */
 export function driveBy(
   target: Target,
   bin: string,
@@ -50,7 +50,7 @@ export function driveBy(
     ...rest,
     operations: CLIENT_OPERATIONS,
     connect: (node) => ProgramClient.open(bin, node, mode, log),
-    // A broken program is noticed here, before the first operation.
+    // Starting the program here detects a broken one before the first operation.
     async setup(nodes, signal) {
       await target.setup?.(nodes, signal);
       await (await ProgramClient.open(bin, nodes[0] as NodeInfo, mode, log)).close();
@@ -88,7 +88,7 @@ class ProgramClient implements Client {
     this.closed = this.#process.ended;
   }
 
-  /** Has a time limit of its own, since a program may take longer to start than a connection. */
+  /** Uses its own timeout, because starting a program may take longer than opening a connection. */
   static async open(
     bin: string,
     node: NodeInfo,
@@ -100,7 +100,7 @@ class ProgramClient implements Client {
     const names = node.places?.map(({ name }) => name) ?? [node.name];
     try {
       const ended = client.closed.then(() => {
-        throw new Error(client.#end || `no answer to init within ${INIT_MS / 1000} s`);
+        throw new Error(client.#end || `no response to init within ${INIT_MS / 1000} s`);
       });
       const fields = { node_id: node.name, node_ids: names };
       await Promise.race([client.#ask('init', fields, { type: 'init_ok' }), ended]);
@@ -140,7 +140,7 @@ class ProgramClient implements Client {
     return (await requestTransaction(this.#ask, txn, write)) as Value;
   }
 
-  /** Without a time-out: the session has one, and then closes the client. */
+  /** This has no timeout, because the session enforces one and then closes the client. */
   readonly #ask: Ask = async (type, fields, form) => {
     const request = { type, ...fields, msg_id: ++this.#last };
     const answer = await new Promise<Body>((resolve) => {
@@ -160,7 +160,9 @@ class ProgramClient implements Client {
   }
 }
 
-/** Where the program finds its node, and all others where they are known. */
+/**
+ * Returns the environment variables with the address of the program's node, and those of all nodes if they are known.
+ */
 function addressesOf(node: NodeInfo): Readonly<Record<string, string>> {
   const { run, name, host, port, places } = node;
   const all = places?.map((place) => `${place.name}=${place.outside}:${place.ports['client']}`);

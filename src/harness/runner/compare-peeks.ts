@@ -1,7 +1,7 @@
 /**
- * The last look: what each replica itself holds of every key. Replicas may still be catching up, so
- * those that differ are looked at again until they agree or the time is up; the last look counts, and
- * is recorded. Whether it shows divergence is for the checker to say.
+ * Reads each replica's local copy of every key at the end of a run. Replicas may still be catching up, so keys that
+ * differ are read again until they agree or the deadline passes. The last reading is recorded, and the checker decides
+ * whether it shows divergence.
  */
 import type { NodeName } from '../../base/operation.ts';
 import type { Recorder } from '../../history/recorder.ts';
@@ -46,7 +46,7 @@ function again(
   });
 }
 
-/** Looks at all nodes at once, and at one key after the other on each. */
+/** Reads from all nodes in parallel, one key at a time on each. */
 function lookAt(
   { system, nodes }: ComparePeeksOptions,
   keys: readonly number[],
@@ -73,7 +73,7 @@ function lookAt(
   for (const node of nodes) step(node, 0);
 }
 
-/** True: replicas hold different values, or one could not be looked at. */
+/** Whether the replicas hold different values, or one could not be read. */
 function differ(looks: readonly Look[]): boolean {
   const held = looks.map((look) =>
     'error' in look ? undefined : JSON.stringify([look.value, look.ts]),

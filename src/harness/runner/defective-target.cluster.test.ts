@@ -146,7 +146,7 @@ describe.concurrent('a defective client', () => {
       'mutex',
       /^cas \[101,103\] .* expected a thrown Definite\('mismatch'\), got success/,
     ],
-  ])('that %s is the first suspect', async (defect, workload, why) => {
+  ])('that %s is named as the first suspect', async (defect, workload, why) => {
     const { results } = await run(defect, { workload });
     expect(results).toMatchObject({ valid: 'unknown', reason: 'initial-check', ops: 0 });
     expect(results.why).toMatch(why);
@@ -172,7 +172,7 @@ describe.concurrent('a defective server', () => {
     expect(results.notes).toEqual(['the initial check got no response to write (read-only)']);
   });
 
-  test('that is slow gets as long as it keeps responding', async () => {
+  test('that is slow is given time for as long as it keeps responding', async () => {
     const { results } = await run('is slow', { keys: 16, concurrency: '10' });
     // The reads take 100 ms each, which adds up to more than the timeout.
     expect(results.finalReads).toBeGreaterThan(10);

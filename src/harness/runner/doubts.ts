@@ -6,7 +6,7 @@ import type { Broken, Crash, Driven, Gone } from './driven.ts';
 
 type Doubt = Pick<Unknown, 'reason' | 'why' | 'detail'>;
 
-/** What went wrong in a run beside its history. */
+/** The events of a run, other than its history, that affect the verdict. */
 export type Ended = Pick<Driven, 'broken' | 'crashes' | 'gone' | 'violation'> &
   Clients &
   Waiting &
@@ -20,7 +20,7 @@ type Struck = Pick<Driven, 'faults' | 'interrupted'>;
 export function contradicted({ violation }: Ended): Doubt {
   return {
     reason: 'crashed-check',
-    why: `While the run went on no order was left for the operation of event ${violation?.invoke.index}, yet the check of the whole found one. This is a bug in the checker.`,
+    why: `The online check found no valid order for the operation of event ${violation?.invoke.index}, but the final check found one. This is a bug in the checker.`,
   };
 }
 
@@ -102,23 +102,23 @@ export function livelock({ text, timeNs }: Broken): Doubt {
   };
 }
 
-/** What held the system together ended: later answers prove nothing, and nobody could look at the replicas. */
+/** The supervisor exited, so later responses prove nothing and the replicas could not be compared. */
 export function holderGone({ text, log, timeNs }: Gone): Doubt {
   const last = log.at(-1);
   return {
     reason: 'holder-gone',
-    why: `${text}, ${(timeNs / 1e9).toFixed(1)} s into the run${last === undefined ? '' : `; the last line of its log: ${last}`}. The replicas end with it, so this says nothing of them. Was it killed, or the machine out of memory? Run the seed again.`,
+    why: `${text}, ${(timeNs / 1e9).toFixed(1)} s into the run${last === undefined ? '' : `; the last line of its log: ${last}`}. The replicas exit with it, so this says nothing about them. Check whether it was killed or the machine ran out of memory, then run the seed again.`,
     detail: { log },
   };
 }
 
-/** The replicas lost all data: this matters more than any other doubt. */
+/** Total data loss takes precedence over every other reason. */
 export function allLost({ notRecovered: nodes }: Waiting): Doubt | undefined {
   const lost = nodes.filter(({ state }) => state === 'lost').map(({ node }) => node);
   if (lost.length === 0) return undefined;
   return {
     reason: 'lost',
-    why: `${list(lost)} ${lost.length === 1 ? 'says' : 'say'} that the data is lost: every member that held it was down at one time, and the protocol keeps data in memory. What was written is gone, and the replicas refuse every operation rather than answer from nothing. On a running cluster, hermes cluster reset starts again with an empty store.`,
+    why: `${list(lost)} ${lost.length === 1 ? 'reports' : 'report'} that the data is lost: all members were down at the same time, and the protocol keeps data only in memory. The replicas now reject every operation instead of serving an empty store. On a running cluster, hermes cluster reset starts again with an empty store.`,
     detail: { nodes: lost },
   };
 }
@@ -128,7 +128,7 @@ export function notRecovered({ notRecovered: nodes }: Waiting): Doubt | undefine
   const said = nodes.map(({ node, state }) => `${node} (${state})`);
   return {
     reason: 'not-recovered',
-    why: `${list(said)} did not serve again after everything was healed. Keys were read on the other nodes only. The nodes' logs and events.jsonl may say why.`,
+    why: `${list(said)} did not serve again after all faults were healed, so keys were read only on the other nodes. The nodes' logs and events.jsonl may show why.`,
     detail: { nodes: nodes.map(({ node, state }) => [node, state]) },
   };
 }
@@ -140,15 +140,15 @@ function list(words: readonly string[]): string {
 export function notServed({ notServed: missing }: Waiting): Doubt | undefined {
   const [first] = missing;
   if (first === undefined) return undefined;
-  const more = missing.length === 1 ? '' : `, and ${missing.length - 1} more like it`;
+  const more = missing.length === 1 ? '' : `, and ${missing.length - 1} more reads failed`;
   return {
     reason: 'not-served',
-    why: `key ${first.key} was not served by ${first.node} after everything was healed (${first.error})${more}. The values on these replicas are unknown. The nodes' logs may say why.`,
+    why: `key ${first.key} was not served by ${first.node} after all faults were healed (${first.error})${more}. The values on these replicas are unknown. The nodes' logs may show why.`,
     detail: { missing: missing.map(({ node, key, error }) => [node, key, error]) },
   };
 }
 
-/** Kinds of faults of which none had an effect. In a run that was cut short only faults that began count. */
+/** Returns the kinds of faults that never took effect. In an interrupted run, only faults that started count. */
 function missingKinds({ faults, interrupted }: Struck): FaultKind[] {
   const begun = interrupted ? faults.filter(({ startNs }) => startNs !== undefined) : faults;
   const kinds = [...new Set(begun.map(({ fault }) => fault.kind))];
@@ -163,7 +163,7 @@ export function notApplied(driven: Struck): Doubt | undefined {
   )?.error;
   return {
     reason: 'fault-not-applied',
-    why: `${missing.join(' and ')} ${missing.length === 1 ? 'was' : 'were'} asked for and never had an effect${error === undefined ? '' : ` (${error})`}: the run does not show what it was meant to show. Try another seed, more time (--time-limit), or --allow-missing-faults.`,
+    why: `${missing.join(' and ')} ${missing.length === 1 ? 'was' : 'were'} requested but never took effect${error === undefined ? '' : ` (${error})`}, so the run did not test what it was meant to. Try another seed, a longer --time-limit, or --allow-missing-faults.`,
     detail: { missing },
   };
 }

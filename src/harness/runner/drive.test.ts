@@ -86,7 +86,7 @@ async function driveMap(
 }
 
 describe('a run without faults', () => {
-  test('does its operations, reads every key on every node, looks at every replica', async () => {
+  test('runs its operations, reads every key on every node and compares the replicas', async () => {
     const { driven, history, samples, looks } = await driveMap(planOf());
     const invokes = history.events.filter(({ type }) => type === 'invoke');
     expect(invokes).toHaveLength(400 + 5 * 3);
@@ -100,8 +100,8 @@ describe('a run without faults', () => {
   });
 });
 
-describe('a run that is followed', () => {
-  /** From some operation on reads find nothing. */
+describe('a run with an online check', () => {
+  /** Makes reads return nothing from some operation onwards. */
   const forget = (system: MapSystem): void => {
     let reads = 0;
     const open = system.session.bind(system);
@@ -116,14 +116,14 @@ describe('a run that is followed', () => {
     };
   };
 
-  test('goes on to its end where nothing is wrong, and tells how far the check is', async () => {
+  test("runs to the end without a violation, and reports the check's progress", async () => {
     const more = { follower: new Follower(), stopOnViolation: true };
     const { driven, looks } = await driveMap(planOf(), {}, undefined, more);
     expect(driven).toMatchObject({ violation: undefined, notes: [] });
     expect(looks[0]?.().followed).toEqual({ judged: 800, waiting: 0, left: 0 });
   });
 
-  test('ends at the first violation if it is asked to: the operation is named', async () => {
+  test('stops at the first violation on request, and names the operation', async () => {
     const more = { follower: new Follower(), stopOnViolation: true };
     const { driven, history } = await driveMap(planOf({ ops: 4000 }), {}, undefined, more, forget);
     expect(driven.tally.invoked).toBeLessThan(1000);
@@ -133,7 +133,7 @@ describe('a run that is followed', () => {
     expect(found).toMatchObject({ type: 'invoke', key: driven.violation?.key });
   });
 
-  test('else goes on, and says what it saw', async () => {
+  test('otherwise continues and reports the violation', async () => {
     const more = { follower: new Follower() };
     const { driven } = await driveMap(planOf(), {}, undefined, more, forget);
     expect(driven.tally.invoked).toBe(400);
@@ -142,7 +142,7 @@ describe('a run that is followed', () => {
 });
 
 describe('a run with faults', () => {
-  test('records every fault before it is applied, and its proof after it was undone', async () => {
+  test('records each fault before injecting it, and its effect after healing it', async () => {
     const plan = planOf({ ...withFaults('partition,pause'), ops: 1000 });
     const { driven, history, system, samples } = await driveMap(plan);
     expect(system.injected.map(({ id }) => id)).toEqual(plan.faults.map(({ id }) => id));
@@ -162,7 +162,7 @@ describe('a run with faults', () => {
     expect(Object.keys(service.faults)).toHaveLength(plan.faults.length);
   });
 
-  test('a kind that never bit gets one more turn when all others are over', async () => {
+  test('retries a kind of fault that never took effect after all other faults', async () => {
     const plan = planOf({ ...withFaults('pause,kill'), ops: 300 });
     const kills = plan.faults.filter(({ kind }) => kind === 'kill');
     const toothless = new Set(kills.map(({ id }) => id));
@@ -187,11 +187,11 @@ describe('a run with faults', () => {
     expect(more?.startNs).toBeGreaterThan(lastNs + 2e9);
     expect(system.injected.at(-1)?.id).toBe(more?.fault.id);
     expect(driven.notes).toEqual([
-      'kill had no effect as planned, and got one more turn at the end',
+      'kill did not take effect as scheduled and was retried at the end',
     ]);
   });
 
-  test('what never bites is tried once more and no oftener; a run that is cut short tries nothing', async () => {
+  test('retries an ineffective fault only once, and never after an interruption', async () => {
     const plan = planOf({ ...withFaults('pause'), ops: 300 });
     const never = (map: MapSystem): void => void (map.bites = false);
     const whole = await driveMap(plan, {}, never);
@@ -203,7 +203,7 @@ describe('a run with faults', () => {
     expect(cut.driven.faults).toHaveLength(plan.faults.length);
   });
 
-  test('a run that is cut short undoes what is on and still takes its last look', async () => {
+  test('heals active faults and performs the final reads after an interruption', async () => {
     const plan = planOf({ ...withFaults('pause'), ops: 100_000 });
     const first = plan.faults[0];
     if (first === undefined) throw new Error('no fault was planned');
@@ -218,7 +218,7 @@ describe('a run with faults', () => {
   });
 });
 
-test('a replica that ends by itself is told with its last lines, and ends the run', async () => {
+test('ends the run when a replica crashes, and reports its last log lines', async () => {
   const { driven, history } = await driveMap(planOf({ ops: 1e6 }), {}, (system) => {
     system.at(1e9, () => {
       system.mood('n2', 'refusing');
@@ -230,7 +230,7 @@ test('a replica that ends by itself is told with its last lines, and ends the ru
   expect(history.final?.some(({ node }) => node === 'n2')).toBe(false);
 });
 
-test('a process that a kill or a bad disk ends is no crash; one that ends beside them is', async () => {
+test('excuses an exit caused by a kill or a disk fault, but not that of another node', async () => {
   const kill = {
     id: 1,
     kind: 'disk',
@@ -255,7 +255,7 @@ test('a process that a kill or a bad disk ends is no crash; one that ends beside
   expect(samples.filter(({ type }) => type === 'exit')).toHaveLength(4);
 });
 
-test('a system that goes away ends the run at once, in every phase of it', async () => {
+test('ends the run immediately in any phase if the system disappears', async () => {
   const plan = planOf({ ...withFaults('pause'), ops: 300 });
   const whole = await driveMap(plan);
   const begins = whole.samples.flatMap(({ type, phase, time }) =>
@@ -279,7 +279,7 @@ test('a system that goes away ends the run at once, in every phase of it', async
   }
 });
 
-test('a key that a node does not serve at the end is told with key and node', async () => {
+test('reports the key and node of a failed final read', async () => {
   const { driven } = await driveMap(planOf(), {}, (system) => {
     system.mood('n3', 'refusing');
   });
@@ -289,13 +289,13 @@ test('a key that a node does not serve at the end is told with key and node', as
   expect(driven.notServed.length).toBeGreaterThan(0);
 });
 
-test('a time limit ends a run that has operations left', async () => {
+test('ends at the time limit even if operations remain', async () => {
   const { driven } = await driveMap(planOf({ ops: 1e6, timeLimitMs: 2000 }));
   expect(driven.durationNs).toBeLessThan(6e9);
   expect(driven.tally.invoked).toBeLessThan(1e6);
 });
 
-test('nodes that all stand still when everything is healed are waited for', async () => {
+test('waits for nodes that are all still paused after healing', async () => {
   const said = { state: 'serving', role: 'full', epoch: 1, members: [], leaseLeftUs: null };
   const silent = (system: MapSystem): void => {
     const looked = new Set<string>();

@@ -32,19 +32,21 @@ export interface DriveOptions {
   readonly plan: Plan;
   readonly system: System;
   readonly workload: Workload;
-  /** Set to 0 when the first operation is about to begin. */
+  /** The clock is reset to 0 just before the first operation. */
   readonly clock: RunClock;
-  /** Its times are those of `clock`. */
+  /** It must take its timestamps from `clock`. */
   readonly recorder: Recorder;
-  /** Gets every event of the clients as it is recorded. */
+  /** The online checker, which receives each client event as it is recorded. */
   readonly follower?: Follower | undefined;
   /** The limitations of the plan, which are repeated in the notes of the result. */
   readonly warnings?: readonly string[];
-  /** No further operation or fault once the follower has found a violation. */
+  /** See `Subject.independentKeys`. */
+  readonly independentKeys?: boolean | undefined;
+  /** Stops the workload and the faults once the online checker finds a violation. */
   readonly stopOnViolation?: boolean | undefined;
-  /** Lines of `events.jsonl`; absent: nobody wants them. */
+  /** Receives the lines of `events.jsonl`. */
   readonly sample?: (line: Readonly<Record<string, unknown>>) => void;
-  /** Called once, at the start. `look` gives the state of the run at any time. */
+  /** Called once at the start, with a function that returns the current progress. */
   readonly onProgress?: (look: () => Progress) => void;
   /** Called for the first violation, as soon as it is found. */
   readonly onViolation?: (seen: SeenViolation) => void;
@@ -52,7 +54,7 @@ export interface DriveOptions {
 
 const MS = 1e6;
 const SAMPLE_NS = 100 * MS;
-/** Added to the clients' time-out. An operation that is still open after that stays open. */
+/** The grace period after the clients' timeout. An operation that is still in flight then is left incomplete. */
 const LINGER_NS = 3000 * MS;
 const SETTLE_NS = 200 * MS;
 
@@ -63,7 +65,7 @@ export class Drive {
   readonly #crew: Crew;
   readonly #nemesis: NemesisRun;
   readonly #status = new Map<NodeName, NodeStatus | undefined>();
-  /** The last that each said of itself. */
+  /** The last status that each node actually reported. */
   readonly #described = new Map<NodeName, NodeStatus>();
   readonly #looks = new NodeChanges();
   readonly #changes: TimedChange[] = [];
@@ -126,7 +128,7 @@ export class Drive {
       recorder,
       faults: plan.faults,
       onAgain: (kind) =>
-        this.#notes.push(`${kind} had no effect as planned, and got one more turn at the end`),
+        this.#notes.push(`${kind} did not take effect as scheduled and was retried at the end`),
       onChange: ({ fault, nodes, links, counters, bitten, error }, phase) => {
         const { id, kind, shape } = fault;
         const done = { nodes, links, counters, bitten, error };
@@ -193,7 +195,7 @@ export class Drive {
     if (template !== undefined) this.#write = { f, template };
   }
 
-  /** Finishes cleanly and soon: no further operation or fault, a final look, the end. Idempotent. */
+  /** Stops the workload and the faults early, then finishes the run normally. It is idempotent. */
   interrupt(): void {
     if (this.#phase === 'done') return;
     this.#interrupted = true;
@@ -269,13 +271,15 @@ export class Drive {
     });
   }
 
-  /** Some systems tell when they have come to rest after faults: a replica may still be joining another leader. */
+  /**
+   * Some systems report when they have stabilized after faults; for example, a replica may still be switching leaders.
+   */
   #awaitRest(untilNs: number): void {
     const { system } = this.#o;
     if (system.settled === undefined) return this.#readAll();
     const leftMs = Math.max(1, Math.round((untilNs - system.nowNs()) / MS));
     system.settled(leftMs, (why) => {
-      if (why !== undefined) this.#notes.push(`before the last reads: ${why}`);
+      if (why !== undefined) this.#notes.push(`before the final reads: ${why}`);
       this.#readAll();
     });
   }
@@ -304,8 +308,7 @@ export class Drive {
     const { system, plan } = this.#o;
     const deadline = (): number => system.nowNs() + plan.final.timeoutMs * MS;
     const nodes = this.#alive();
-    // The built-in protocols replicate each key on its own, so one key says nothing about the others.
-    const awaitReplicas = plan.protocol === '';
+    const awaitReplicas = this.#o.independentKeys !== true;
     // If the run cannot pass anyway, it does not wait for a write that may never succeed.
     const canPass = nodes.length > 0 && this.#crashes.length + this.#tally.unanswered.length === 0;
     if (this.#write !== undefined && canPass) {
@@ -325,7 +328,7 @@ export class Drive {
     this.#compare(notServed, this.#alive().filter(isCurrent), deadline);
   }
 
-  /** Nodes that did not crash, whose machine is there, and that came back. */
+  /** Returns the nodes that did not crash, whose host is reachable, and that recovered. */
   #alive(): readonly NodeName[] {
     const failed = [...this.#crashes, ...this.#notRecovered].map(({ node }) => node);
     const gone = new Set([...failed, ...this.#lost.nodes]);
@@ -405,7 +408,7 @@ export class Drive {
     this.#finish([]);
   }
 
-  /** The state of every node, each 100 ms, until the run is over. */
+  /** Samples every node's status every 100 ms until the run ends. */
   #sampleAll(): void {
     const { system } = this.#o;
     if (this.#phase === 'done') return;
@@ -429,7 +432,7 @@ export class Drive {
     if (status?.state === 'lost') this.#giveUpIfLost();
   }
 
-  /** Once all nodes say that the data is lost, no further operation can succeed. */
+  /** Once all nodes report that the data is lost, no further operation can succeed. */
   #giveUpIfLost(): void {
     const { nodes } = this.#o.system;
     if (nodes.every((node) => this.#status.get(node)?.state === 'lost')) this.#stopWork();

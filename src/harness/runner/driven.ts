@@ -1,4 +1,4 @@
-/** What is known of a run while it goes on, and when it is over. */
+/** The state of a run in progress, and the record of a finished one. */
 import type { FollowProgress } from '../../checkers/online/follower.ts';
 import type { FoundViolation } from '../../checkers/online/follows.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
@@ -12,19 +12,19 @@ import type { FaultRecord } from './nemesis-run.ts';
 import type { TimedChange } from './node-changes.ts';
 import type { Tally } from './tally.ts';
 
-/** A replica that ended by itself. */
+/** A replica that exited unexpectedly. */
 export type Crash = Extract<SystemEvent, { type: 'exit' }> & { readonly timeNs: number };
 
-/** The process that held the system together ended in mid-run. */
+/** The cluster's supervisor exited during the run. */
 export type Gone = Extract<SystemEvent, { type: 'gone' }> & { readonly timeNs: number };
 
-/** What a watch inside the system found wrong. */
+/** A violation that a monitor inside the system detected. */
 export type Broken = Extract<SystemEvent, { type: 'broken' }> & { readonly timeNs: number };
 
-/** A violation that was seen while the run went on, and when. */
+/** A violation that the online check detected, with its time. */
 export interface SeenViolation extends FoundViolation {
   readonly timeNs: number;
-  /** True: the run ended because of it. */
+  /** Whether the run was stopped because of it. */
   readonly stopped: boolean;
 }
 
@@ -37,23 +37,23 @@ export type Phase =
   | 'comparing'
   | 'done';
 
-/** The state of a run while it goes on: live views look at it when they like. */
+/** A snapshot of a run in progress, which views poll. */
 export interface Progress {
   readonly phase: Phase;
   readonly timeNs: number;
   readonly tally: Tally;
   readonly faults: readonly FaultRecord[];
   readonly status: ReadonlyMap<NodeName, NodeStatus | undefined>;
-  /** Progress of the check that runs during the recording; absent: no such check fits this workload. */
+  /** The progress of the online check, if the workload has one. */
   readonly followed?: FollowProgress | undefined;
-  /** The first violation that this check found. */
+  /** The first violation that the online check found. */
   readonly violation?: SeenViolation | undefined;
 }
 
 export interface Driven {
   readonly faults: readonly FaultRecord[];
   readonly tally: Tally;
-  /** Nodes that did not serve again after everything was healed. */
+  /** The nodes that did not serve again after all faults were healed. */
   readonly notRecovered: readonly NotRecovered[];
   readonly notServed: readonly NotServed[];
   /** It is absent if the plan has no final write, or if the run did not get that far. */
@@ -61,21 +61,21 @@ export interface Driven {
   /** The initial check found this response, and the workload never started. */
   readonly wrongResponse?: WrongResponse | undefined;
   readonly crashes: readonly Crash[];
-  /** Machines that went away; absent: none. */
+  /** The hosts that became unreachable, if any. */
   readonly lostHosts?: readonly LostHost[];
-  /** States, views and leases of the nodes, as they changed. */
+  /** The changes in the nodes' states, views and leases. */
   readonly changes: readonly TimedChange[];
-  /** The system went away under the run: nothing that was recorded counts. */
+  /** If the supervisor exited, the history proves nothing. */
   readonly gone?: Gone | undefined;
-  /** A watch inside the system found something wrong, and the run ended there. */
+  /** A monitor inside the system detected a violation, which ended the run. */
   readonly broken?: Broken | undefined;
-  /** The run was cut short on request. */
+  /** Whether the user stopped the run early. */
   readonly interrupted: boolean;
-  /** What was found wrong with the history while it was recorded. */
+  /** The violation that the online check found. */
   readonly violation?: SeenViolation | undefined;
-  /** What could not be judged while it was recorded, in words. */
+  /** Descriptions of what the online check deferred to the final check. */
   readonly judgedLate: readonly string[];
-  /** From the first operation to the end of the last look. */
+  /** The time from the first operation to the end of the replica comparison. */
   readonly durationNs: number;
   readonly notes: readonly string[];
 }

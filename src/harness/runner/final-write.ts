@@ -23,7 +23,7 @@ export interface FinalWrite {
   readonly failures: Readonly<Record<NodeName, string>>;
 }
 
-/** Makes a write for a fresh key. */
+/** Builds a write for a fresh key. */
 export type WriteTemplate = (key: number) => Op;
 
 /** The initial check uses the fresh keys below this one. */

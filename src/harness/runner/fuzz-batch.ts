@@ -1,4 +1,4 @@
-/** Several seeds one after the other, on one setup, up to the first that is not valid. */
+/** Runs several seeds in sequence on one setup, stopping at the first run that is not valid. */
 import { UserError } from '../../base/user-error.ts';
 import { type Verdict, worst } from '../../checkers/verdict.ts';
 import { type FuzzObserver, type FuzzRunOptions, type FuzzResult, fuzzRun } from './fuzz-run.ts';
@@ -7,15 +7,14 @@ import type { ShardInfo } from '../plan/shard.ts';
 import type { TestSetup } from '../plan/test-setup.ts';
 
 export interface Batch extends RunsJudged {
-  /** In the order of the seeds; the last one is the only one that may not be valid. */
+  /** The runs in seed order. Only the last one can be invalid or unknown. */
   readonly runs: readonly FuzzResult[];
-  /** Present if this was a part of a larger batch. */
   readonly shard?: ShardInfo;
 }
 
 /**
- * `seeds` is not empty. Stops at the first run that is not valid, or that was cut short. With `several`, every kind
- * of fault must have had an effect in the batch, but not in each run.
+ * Stops at the first run that is not valid or is interrupted. With `several`, each kind of fault must take effect
+ * somewhere in the batch, but not in every run.
  */
 export async function fuzzBatch(
   setup: TestSetup,
@@ -42,13 +41,13 @@ export async function fuzzBatch(
 }
 
 export interface RunsJudged {
-  /** The worst of all runs. */
+  /** The worst verdict of all runs. */
   readonly valid: Verdict['valid'];
-  /** Kinds of faults that were asked for and had an effect in none of the runs. */
+  /** The requested kinds of faults that took effect in none of the runs. */
   readonly toothless: readonly string[];
 }
 
-/** The verdict on several runs. `asked`: each kind of fault must have had an effect in one of them. */
+/** Combines the verdicts of several runs. With `requireFaults`, each kind of fault must take effect in at least one. */
 export function judgeRuns(
   runs: readonly Pick<Results, 'valid' | 'interrupted' | 'faults'>[],
   asked: boolean,
@@ -65,7 +64,7 @@ export function judgeRuns(
 
 const MOST_SEEDS = 1_000_000;
 
-/** The seeds of a batch: `a..b`, or `runs` of them from `first` on. */
+/** Returns the seeds in the range `a..b`, or else `runs` seeds starting at `first`. */
 export function seedsOf(range: string | undefined, first: number, runs: number): number[] {
   if (range === undefined) return Array.from({ length: runs }, (_, i) => first + i);
   const [, from, to] = /^(\d+)\.\.(\d+)$/.exec(range) ?? [];
@@ -76,8 +75,8 @@ export function seedsOf(range: string | undefined, first: number, runs: number):
     Number(to) > Number.MAX_SAFE_INTEGER
   ) {
     throw new UserError(
-      `--seeds ${range} is no range of seeds.`,
-      'Two numbers, the smaller one first: --seeds 1..20.',
+      `Invalid --seeds "${range}": expected a range such as 1..20.`,
+      'The smaller number comes first.',
     );
   }
   return Array.from({ length: count }, (_, i) => Number(from) + i);

@@ -1,4 +1,4 @@
-/** A verdict outlives whatever fails beside it. */
+/** Tests that a verdict survives failures in reporting. */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { testFolder } from '../../history/folder.case.ts';
@@ -31,8 +31,8 @@ async function run(more: Partial<FuzzRunOptions>, onChecking?: (dir: string) => 
   });
 }
 
-describe('the verdict stands', () => {
-  test('where the drawing breaks and the page cannot be written', async () => {
+describe('the verdict is kept', () => {
+  test('when the chart throws and the report cannot be written', async () => {
     const { verdict, results } = await run({
       draw: () => {
         throw new Error('no ink');
@@ -49,7 +49,7 @@ describe('the verdict stands', () => {
     expect(results.files).not.toHaveProperty('results');
   });
 
-  test('where the folder is gone before the check', async () => {
+  test('when the run directory is removed before the check', async () => {
     const whole = await run({});
     expect(existsSync(whole.folder.results)).toBe(true);
     const gone = await run({}, (dir) => rmSync(dir, { recursive: true }));
@@ -58,7 +58,7 @@ describe('the verdict stands', () => {
     expect(gone.results.notes.join()).toMatch(/history\.jsonl/);
   });
 
-  test('and files that were written are named', async () => {
+  test('and the files that were written are listed', async () => {
     const { results } = await run({ draw: () => '<svg/>', page: () => 'a page' });
     expect(readFileSync(results.files['report'] ?? '', 'utf8')).toBe('a page');
     expect(readFileSync(results.files['throughput'] ?? '', 'utf8')).toBe('<svg/>');

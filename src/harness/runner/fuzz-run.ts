@@ -1,6 +1,6 @@
 /**
- * One seed, from plan to verdict: open the system, run clients and faults, check what was recorded,
- * write `results.json`, take the system down.
+ * Runs one seed from plan to verdict: starts the system, runs the workload and the faults, checks the history, writes
+ * `results.json` and stops the system.
  */
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { aborted } from '../../base/aborted.ts';
@@ -36,47 +36,50 @@ import { listWarnings } from '../plan/plan-warnings.ts';
 
 export interface FuzzRunOptions extends Stops {
   readonly store: string;
-  /** When to leave the cluster running; `on-failure`: when the run was not valid. */
+  /** When to leave the cluster running. `on-failure` means whenever the run is not valid. */
   readonly keep: 'never' | 'on-failure' | 'always';
   readonly allowMissingFaults: boolean;
-  /** It is one of several runs: a fault that had no effect here may have had one in another. */
+  /** Whether the run is part of a batch, in which a fault may take effect in another run instead. */
   readonly several?: boolean | undefined;
   readonly check: CheckLimits;
   /** Regular expressions that no line of the nodes' logs may match. */
   readonly logPatterns?: readonly string[] | undefined;
-  /** No further operation or fault once the history so far is invalid. */
+  /** Stops the workload and the faults as soon as the history is invalid. */
   readonly stopOnViolation?: boolean | undefined;
-  /** Run exactly this plan; absent: one is made of the setup's request and the seed. */
+  /** The plan to run. By default, one is built from the setup's request and the seed. */
   readonly plan?: Plan | undefined;
-  /** Gathers what clients, faults and replicas do in `trace.jsonl`. `true`: refuse replicas that write no trace. */
+  /**
+   * Records the actions of clients, faults and replicas in `trace.jsonl`. With `true`, a system that cannot be traced
+   * is rejected.
+   */
   readonly trace?: boolean | 'if possible' | undefined;
-  /** Draws the run, for `throughput.svg` in its folder; absent: no drawing. Pure. */
+  /** Renders `throughput.svg`. */
   readonly draw?: ((run: DrawnRun) => string) | undefined;
-  /** Makes the page of the run, `report.html` in its folder; absent: none. Pure. */
+  /** Renders `report.html`. */
   readonly page?: ((run: PagedRun) => string) | undefined;
 }
 
-/** What a drawing of a run is made of. */
+/** The input for a run's chart. */
 export interface DrawnRun {
   readonly plan: Plan;
   readonly history: History;
-  /** Lines of `events.jsonl`, without the samples of state. */
+  /** The lines of `events.jsonl`, except for the status samples. */
   readonly samples: readonly Readonly<Record<string, unknown>>[];
 }
 
-/** What the page of a run is made of. */
+/** The input for a run's report. */
 export interface PagedRun extends DrawnRun {
   readonly results: Results;
 }
 
-/** Callbacks for whoever watches a run. */
+/** Callbacks that report the progress of a run. */
 export interface FuzzObserver {
   onPlan?(plan: Plan, folder: RunFolder, warnings: readonly string[]): void;
-  /** A step of starting the system began. */
+  /** Called when a set-up step starts. */
   onPhase?(phase: string): void;
-  /** The first operation is about to begin; `look` shows the run whenever it is called. */
+  /** Called just before the first operation, with a function that returns the current progress. */
   onRunning?(look: () => Progress): void;
-  /** Clients saw a violation: the run will be invalid. */
+  /** Called when the online check finds a violation, which makes the run invalid. */
   onViolation?(seen: SeenViolation): void;
   onChecking?(): void;
 }
@@ -89,7 +92,7 @@ export interface FuzzResult {
   readonly folder: RunFolder;
 }
 
-/** Throws a `UserError` for what a person can mend; a run that went wrong is a result. */
+/** Throws a `UserError` for problems that the user can fix. A failed run is a result, not an error. */
 export async function fuzzRun(
   setup: TestSetup,
   seed: number,
@@ -144,10 +147,10 @@ async function runOn(system: System, run: Run): Promise<FuzzResult> {
   const panics = await attempts.try("reading the nodes' logs", () => panicsIn(run, driven));
   const tails = await logTails(folder.nodes);
   const stop = (): Promise<{ readonly left: readonly string[] } | undefined> =>
-    attempts.try('ending the cluster', () => system.stop());
+    attempts.try('stopping the cluster', () => system.stop());
   const early = options.keep === 'never' ? stop() : undefined;
   const checked = await Promise.race([check(recorded, run), aborted(options.abort)]);
-  // Nodes may still log something while they end.
+  // Nodes may still write to their logs while they stop.
   await early;
   await attempts.try('masking secrets in the logs', () => redactLogs(folder.nodes));
   const logs = await judgeNodeLogs(folder.history, options.logPatterns);
@@ -160,7 +163,7 @@ async function runOn(system: System, run: Run): Promise<FuzzResult> {
     await attempts.try('keeping the cluster', () => keep(system));
   const stopped = await (early ?? stop());
   const { history } = recorder;
-  // A simulated run has written its trace as it went on.
+  // A simulated run writes its trace as it goes.
   if ((options.trace ?? false) !== false && plan.sim === undefined) {
     await attempts.try('gathering the trace', async () =>
       run.setup.context.subject.gatherTrace?.(folder, { name: run.name, beganUs, history }),
@@ -175,7 +178,7 @@ async function runOn(system: System, run: Run): Promise<FuzzResult> {
     verdict,
     driven,
     events: history.events,
-    // Nothing is late in virtual time.
+    // There is no event loop delay in virtual time.
     loopDelay: plan.sim === undefined ? loopDelay : { p50Ms: 0, p99Ms: 0, maxMs: 0 },
     traceHash,
     folder,
@@ -203,7 +206,10 @@ async function panicsIn({ plan, setup, folder }: Run, { faults }: Driven): Promi
   return findPanics(folder.nodes, patterns, diskErrors);
 }
 
-/** Writes drawing, page and results. Returns the results, whose notes name what could not be written. */
+/**
+ * Writes the chart, the report and the results. The notes of the returned results list any file that could not be
+ * written.
+ */
 async function writeRun(
   made: Results,
   shown: DrawnRun,
@@ -215,7 +221,7 @@ async function writeRun(
   const write = async (name: 'throughput' | 'report' | 'results', text: () => string) => {
     files[name] = folder[name];
     const whole = async (): Promise<void> => writeWhole(folder[name], [text()]);
-    if (!(await attempts.done(`making ${folder[name]}`, whole))) delete files[name];
+    if (!(await attempts.done(`writing ${folder[name]}`, whole))) delete files[name];
   };
   if (draw !== undefined) await write('throughput', () => draw(shown));
   if (page !== undefined) await write('report', () => page({ ...shown, results: results() }));
@@ -223,32 +229,32 @@ async function writeRun(
   return results();
 }
 
-/** Judges the history on disk. If it could not be written in full, judges the one in memory. */
+/** Checks the history on disk, or the one in memory if the file is incomplete. */
 async function check({ recorder, whole, attempts }: Recorded, run: Run): Promise<Verdict> {
   const { folder, options } = run;
   const judged = whole
-    ? await attempts.try('reading the history again', () =>
+    ? await attempts.try('reading the history back', () =>
         checkFile({ path: folder.history, request: {} }, options.check),
       )
     : undefined;
   return judged?.verdict ?? checkHistory(recorder.history, { limits: IN_MEMORY });
 }
 
-/** Limits a check that has no worker that could be ended. */
+/** The limits for an in-process check, which has no worker that could be terminated. */
 const IN_MEMORY: Limits = { steps: 5_000_000 };
 
 interface Recorded {
   readonly driven: Driven;
   readonly recorder: Recorder;
   readonly loopDelay: LoopDelay;
-  /** Monotonic time of this machine when the run began, µs. */
+  /** The monotonic time at which the run started, in microseconds. */
   readonly beganUs: number;
-  /** Everything recorded is on disk. */
+  /** Whether the whole history reached the disk. */
   readonly whole: boolean;
   readonly attempts: Attempts;
 }
 
-/** Runs the plan on the open system. */
+/** Runs the plan on a started system. */
 async function record(system: System, run: Run): Promise<Recorded> {
   const { plan, folder, options, observer, setup } = run;
   const clock = new RunClock(system);
@@ -268,6 +274,7 @@ async function record(system: System, run: Run): Promise<Recorded> {
     recorder,
     follower: new Follower(recorder.history.header),
     warnings: listWarnings(plan, setup.context.subject),
+    independentKeys: setup.context.subject.independentKeys,
     stopOnViolation: options.stopOnViolation,
     sample: (line) => events.push(line),
     onProgress: (look) => observer.onRunning?.(look),
@@ -282,7 +289,7 @@ async function record(system: System, run: Run): Promise<Recorded> {
     const beganUs = Number(process.hrtime.bigint() / 1000n) - Math.round(clock.nowNs() / 1000);
     const attempts = new Attempts();
     const whole = await attempts.done('writing the history', () => recorder.close());
-    await attempts.try('writing what happened to the nodes', () => events.close());
+    await attempts.try('writing the node events', () => events.close());
     return { driven, recorder, loopDelay: delayOf(delay), beganUs, whole, attempts };
   } finally {
     undo();
@@ -298,7 +305,7 @@ function onAbort({ interrupt }: FuzzRunOptions, drive: Drive): () => void {
   return () => interrupt.removeEventListener('abort', stop);
 }
 
-/** The monitor samples every 5 ms: only what is beyond that is delay. */
+/** The monitor samples every 5 ms, so only the time beyond that is delay. */
 function delayOf(delay: { percentile(p: number): number; readonly max: number }): LoopDelay {
   const ms = (ns: number): number => Math.max(0, Math.round(ns / 1e4 - 500) / 100);
   return { p50Ms: ms(delay.percentile(50)), p99Ms: ms(delay.percentile(99)), maxMs: ms(delay.max) };
@@ -311,7 +318,7 @@ async function keep(system: System): Promise<void> {
 
 let runs = 0;
 
-/** Short, since it is part of a socket's path, whose length is limited. */
+/** The name must be short, because it is part of a socket path, whose length is limited. */
 function runName(): string {
   runs += 1;
   return `fuzz-${process.pid.toString(36)}-${runs}`;

@@ -1,4 +1,4 @@
-/** `fuzz()`: what `hermes fuzz` does, for a test in somebody else's repository. */
+/** The library form of `hermes fuzz`. */
 import { randomInt } from 'node:crypto';
 import type { Verdict } from '../../checkers/verdict.ts';
 import { DEFAULT_STORE, expectStore } from '../../history/store.ts';
@@ -7,27 +7,27 @@ import { patternsOf } from '../../checkers/analyze/log-patterns.ts';
 import type { PlanRequest } from '../plan/plan-request.ts';
 import { prepareTest } from '../plan/test-setup.ts';
 
-/** Flags of `hermes fuzz` by their names in `PlanRequest`; all of them may be left out. */
+/** The flags of `hermes fuzz`, in camel case. All of them are optional. */
 export interface FuzzOptions extends PlanRequest {
-  /** Default: a fresh one; it is part of the name of the run's folder. */
+  /** The seed, which is part of the run directory's name. The default is random. */
   readonly seed?: number;
-  /** Folder for recorded runs. Default `histories`. */
+  /** The directory for recorded runs. The default is `histories`. */
   readonly store?: string;
-  /** A fault that never had an effect does not make the verdict unknown. Default false. */
+  /** Allows a valid verdict even if a kind of fault never took effect. */
   readonly allowMissingFaults?: boolean;
-  /** No further operation or fault once the history so far is invalid. Default false. */
+  /** Stops the workload and the faults as soon as the history is invalid. */
   readonly stopOnViolation?: boolean;
   /** Regular expressions that no line of the nodes' logs may match. */
   readonly logPatterns?: readonly string[];
-  /** Wall-clock seconds for the check. Default: none. */
+  /** The time limit for the check, in seconds. There is none by default. */
   readonly checkTimeLimitS?: number;
-  /** Aborted: everything is cleaned up and the promise rejects with its reason. */
+  /** Aborting this signal cleans up and rejects the promise with the signal's reason. */
   readonly signal?: AbortSignal;
 }
 
 /**
- * Starts a system, runs clients and faults, judges what was recorded, takes the system down.
- * Rejects for what a caller can mend (unknown names, no rights); a run that went wrong is a verdict.
+ * Starts a system, runs the workload and the faults, checks the history and stops the system. It rejects for problems
+ * that the caller can fix, such as an unknown name or missing privileges; a failed run resolves to a verdict.
  */
 export async function fuzz(request: FuzzOptions = {}): Promise<{ verdict: Verdict; dir: string }> {
   patternsOf(request.logPatterns);

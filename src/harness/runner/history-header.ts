@@ -1,4 +1,4 @@
-/** The first line of a history: what a checker must know, so that it can be judged without its plan. */
+/** Builds the first line of a history, which lets a checker work without the plan. */
 import { isConsistencyModel } from '../../checkers/elle/models.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { HistoryHeader } from '../../history/event.ts';
@@ -9,8 +9,8 @@ import type { Plan } from '../plan/plan.ts';
 const PROMISES: ReadonlySet<string> = new Set(['linearizable', 'session-guarantees', 'counter']);
 
 /**
- * The workload's checks; a mode that promises less than linearizability is judged by what it does promise:
- * transactions by consistency models, single operations by checkers.
+ * Returns the workload's checks. A mode that is weaker than linearizability is checked only for what it promises:
+ * consistency models for transactions, and checkers for single operations.
  */
 function checksFor(
   { mode, expect }: Plan,

@@ -1,7 +1,4 @@
-/**
- * The process that holds a run's cluster together is killed in mid-run: no verdict comes out, at once,
- * and nothing of the cluster is left.
- */
+/** Kills the cluster's supervisor during a run, which must end at once as unknown and leave nothing behind. */
 import { readFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
 import { listClusters } from '../cluster/supervisor/holder-client.ts';
@@ -14,7 +11,7 @@ const state = ownStateFolder();
 const store = testFolder();
 afterAll(() => state.remove());
 
-test('a run whose holder is killed is unknown, at once, and says why', async () => {
+test('ends as unknown with the reason as soon as the supervisor is killed', async () => {
   const setup = await prepareTest({ runtime: 'process', nemesis: ['pause'], timeLimitS: 60 });
   const never = new AbortController().signal;
   let killedMs = 0;
@@ -44,7 +41,7 @@ test('a run whose holder is killed is unknown, at once, and says why', async () 
   });
   expect(results).toMatchObject({ valid: 'unknown', reason: 'holder-gone' });
   expect(killedMs).toBeGreaterThan(0);
-  // Of 60 s that were asked for.
+  // The time limit was 60 s.
   expect(results.durationMs).toBeLessThan(30_000);
   expect(history.final ?? []).toEqual([]);
   expect(readFileSync(folder.events, 'utf8')).toContain('"type":"gone"');

@@ -89,7 +89,7 @@ async function run(system: Sender, node: NodeName, script: readonly Step[]): Pro
   });
 }
 
-/** A client may word a mismatch as it likes, so any rejection completes the step that expects one. */
+/** A client may describe a mismatch in any way, so any rejection completes the step that expects one. */
 function completes({ step, outcome }: Exchange): boolean {
   return isResponse(step.f, outcome) || (step.expected === 'mismatch' && isRejection(outcome));
 }

@@ -53,14 +53,14 @@ function record(kind: FaultKind, bitten: boolean, begun = true): FaultRecord {
   };
 }
 
-describe('judge', () => {
-  test('passes the verdict on the history on when nothing else went wrong', () => {
+describe('the verdict of a run', () => {
+  test("keeps the history's verdict when nothing else went wrong", () => {
     expect(judge(VALID, quiet, strict)).toBe(VALID);
     expect(judge(UNKNOWN, quiet, strict)).toBe(UNKNOWN);
     expect(judge(INVALID, quiet, strict)).toMatchObject({ valid: false, anomalies: [{ key: 1 }] });
   });
 
-  test('what was found while recording counts where the whole could not be decided', () => {
+  test("uses the online check's violation when the final check is undecided", () => {
     const violation = seen(3, 70);
     const found = judge(UNKNOWN, { ...quiet, violation }, strict);
     expect(found).toMatchObject({ valid: false, anomalies: [{ key: 3, operations: [70] }] });
@@ -69,7 +69,7 @@ describe('judge', () => {
     });
   });
 
-  test('two checkers that contradict each other decide nothing', () => {
+  test('is unknown when the two checks contradict each other', () => {
     const violation = seen(undefined, 70);
     expect(judge(VALID, { ...quiet, violation }, strict)).toMatchObject({
       valid: 'unknown',
@@ -78,7 +78,7 @@ describe('judge', () => {
     });
   });
 
-  test('a system that went away in mid-run is neither valid nor invalid, whatever was seen', () => {
+  test('is unknown if the supervisor exited, whatever the history shows', () => {
     const gone = {
       type: 'gone',
       text: 'the holder of the cluster is gone (SIGKILL)',
@@ -95,7 +95,7 @@ describe('judge', () => {
         });
   });
 
-  test('a crash makes every run invalid, and says the last words', () => {
+  test('is invalid after a crash, and includes the last log line', () => {
     for (const checked of [VALID, UNKNOWN]) {
       const verdict = judge(checked, { ...quiet, crashes: [CRASH] }, strict);
       expect(verdict).toMatchObject({
@@ -113,7 +113,7 @@ describe('judge', () => {
     ]);
   });
 
-  test('a key that nobody served is unknown, with key and node', () => {
+  test('is unknown after a failed final read, and names the key and node', () => {
     const driven = { ...quiet, notServed: [{ node: 'n3', key: 4, error: 'EXPIRED' }] };
     expect(judge(VALID, driven, strict)).toMatchObject({ valid: 'unknown', reason: 'not-served' });
     expect(judge(VALID, driven, strict)).toHaveProperty(
@@ -123,7 +123,7 @@ describe('judge', () => {
     expect(judge(INVALID, driven, strict).valid).toBe(false);
   });
 
-  test('a node that did not come back is unknown, with what it says of itself', () => {
+  test('is unknown if a node did not recover, and includes its state', () => {
     const driven = {
       ...quiet,
       notRecovered: [
@@ -146,7 +146,7 @@ describe('judge', () => {
     expect(judge(INVALID, driven, strict).valid).toBe(false);
   });
 
-  test('lost data is said before any other doubt, and never excuses a wrong answer', () => {
+  test('reports data loss before other reasons, but never excuses a wrong response with it', () => {
     const notRecovered = ['n1', 'n2', 'n3'].map((node) => ({ node, state: 'lost' as const }));
     const driven = { ...quiet, notRecovered };
     for (const checked of [VALID, UNKNOWN])
@@ -158,7 +158,7 @@ describe('judge', () => {
     expect(judge(INVALID, driven, strict).valid).toBe(false);
   });
 
-  test('a kind of which no fault bit is unknown; one that bit suffices', () => {
+  test('is unknown unless each kind of fault took effect at least once', () => {
     const none = { ...quiet, faults: [record('pause', true), record('partition', false)] };
     expect(judge(VALID, none, strict)).toMatchObject({
       reason: 'fault-not-applied',
@@ -169,7 +169,7 @@ describe('judge', () => {
     expect(judge(VALID, some, strict)).toBe(VALID);
   });
 
-  test('a run that was cut short is not blamed for faults it did not come to', () => {
+  test('ignores faults that an interrupted run did not reach', () => {
     const faults = [record('pause', true), record('partition', false, false)];
     expect(judge(VALID, { ...quiet, faults, interrupted: true }, strict)).toBe(VALID);
     expect(judge(VALID, { ...quiet, faults }, strict).valid).toBe('unknown');

@@ -28,18 +28,17 @@ import type { Panic } from './panics.ts';
 import { given } from '../../base/given.ts';
 
 export interface JudgeOptions {
-  /** Faults may have had no effect (`--allow-missing-faults`). */
+  /** Set by `--allow-missing-faults`. */
   readonly allowMissingFaults: boolean;
   /**
-   * True: time is virtual, so only the replicas themselves can keep a key from being served after everything was
-   * healed. That is then invalid, not unknown.
+   * In virtual time, only the replicas themselves can prevent a key from being served after healing. That makes the run
+   * invalid rather than unknown.
    */
   readonly mustServe?: boolean;
   /** The panics found in the nodes' logs. */
   readonly panics?: readonly Panic[];
 }
 
-/** The verdict on a run, from that on its history. */
 export function judge(checked: Verdict, driven: Ended, options: JudgeOptions): Verdict {
   const { checker, operations, keys, checkMs, consistency, properties, onlyProperties } = checked;
   const more = given({ checkMs, consistency, properties, onlyProperties });
@@ -79,7 +78,7 @@ export function judge(checked: Verdict, driven: Ended, options: JudgeOptions): V
   return doubt === undefined ? checked : { ...judged, valid: 'unknown', ...doubt };
 }
 
-/** Anomalies of the check at the end; if it came to no verdict, the violation that was seen during the run. */
+/** Returns the anomalies of the final check or, if it was undecided, the violation that the online check found. */
 function anomaliesOf(checked: Verdict, { violation }: Ended): readonly Anomaly[] {
   if (checked.valid === false) return checked.anomalies;
   if (checked.valid !== 'unknown' || violation === undefined) return [];
@@ -88,7 +87,7 @@ function anomaliesOf(checked: Verdict, { violation }: Ended): readonly Anomaly[]
     {
       type: 'nonlinearizable',
       ...(key !== undefined && { key }),
-      why: `While the run went on no order was left that explains ${key === undefined ? 'the history' : `key ${key}`} up to the operation of event ${invoke.index}. The check of the whole did not come to a shorter reason: ${checked.why}`,
+      why: `The online check found no valid order for ${key === undefined ? 'the history' : `key ${key}`} up to the operation of event ${invoke.index}. The final check could not produce smaller evidence: ${checked.why}`,
       operations: [invoke.index],
     },
   ];
@@ -134,13 +133,13 @@ function brokenAnomaly({ kind, name, text, means, timeNs }: Broken): Anomaly {
     why:
       kind === 'invariant'
         ? `${first}The invariant ${name} does not hold, ${when}: ${text}.`
-        : `A replica's machine failed, ${when}: ${text}`,
+        : `A replica's state machine threw an error, ${when}: ${text}`,
     operations: [],
     detail: { name },
   };
 }
 
-/** An anomaly if a node or a key still waits after everything was healed. */
+/** Returns an anomaly if a node or a key is still unavailable after all faults were healed. */
 function whoIsStuck(driven: Waiting): Anomaly | undefined {
   const doubt = notRecovered(driven) ?? notServed(driven);
   if (doubt === undefined) return undefined;

@@ -1,13 +1,13 @@
-/** Machines that went away in mid-run, and the nodes that ran there: a fault that nobody planned. */
+/** Tracks hosts that become unreachable during a run, which is an unplanned fault for their nodes. */
 import type { NodeName } from '../../base/operation.ts';
 import type { SystemEvent } from '../target.ts';
 
 export interface LostHost {
   readonly host: string;
   readonly nodes: readonly NodeName[];
-  /** Since the run began. */
+  /** The time since the start of the run. */
   readonly timeNs: number;
-  /** What ssh said. */
+  /** The error message from ssh. */
   readonly why: string;
 }
 
@@ -22,7 +22,7 @@ export class LostHosts {
     return this.all.flatMap(({ nodes }) => nodes);
   }
 
-  /** Takes the end of a node's process. True: it ended because its machine went away. */
+  /** Handles a node's exit, and returns whether it was caused by the loss of its host. */
   take({ lost, node, log }: Extract<SystemEvent, { type: 'exit' }>, timeNs: number): boolean {
     if (lost === undefined) return false;
     const known = this.#hosts.get(lost) ?? { host: lost, nodes: [], timeNs, why: log.at(-1) ?? '' };
@@ -33,5 +33,5 @@ export class LostHosts {
 
 export function lostText({ host, nodes, timeNs, why }: LostHost): string {
   const when = `${(timeNs / 1e9).toFixed(1)} s into the run`;
-  return `the machine ${host} was gone ${when}, and ${nodes.join(' and ')} with it (${why}); the verdict is on the others`;
+  return `the host ${host} became unreachable ${when}, along with ${nodes.join(' and ')} (${why}); the verdict covers the other nodes`;
 }

@@ -15,7 +15,7 @@ const CUT: Fault = {
 };
 const STILL_ON: Partial<FaultReport> = { bitten: false, left: true, error: 'it is still on: busy' };
 
-/** Virtual time, and a system whose faults cannot be undone for the first `stuck` times. */
+/** Builds a system in virtual time whose first `stuck` attempts to heal a fault fail. */
 function lab(stuck: number, ...faults: readonly Fault[]) {
   let now = 0;
   let timers: { ns: number; fn: () => void }[] = [];
@@ -63,7 +63,7 @@ function lab(stuck: number, ...faults: readonly Fault[]) {
   };
 }
 
-test('a fault that cannot be undone at first is tried again, and is no error once it is gone', () => {
+test('retries healing a fault, and reports no error once it succeeds', () => {
   const { run, undos, events, untilIdle } = lab(2);
   run.start();
   expect(untilIdle()).toBe(3e9);
@@ -73,7 +73,7 @@ test('a fault that cannot be undone at first is tried again, and is no error onc
   expect(run.records[0]?.error).toBeUndefined();
 });
 
-test('one that stays all the same is told, and the run goes on to its end', () => {
+test('reports a fault that cannot be healed, and finishes the run', () => {
   const { run, undos, untilIdle } = lab(100);
   run.start();
   expect(untilIdle()).toBe(4e9);
@@ -81,7 +81,7 @@ test('one that stays all the same is told, and the run goes on to its end', () =
   expect(run.records[0]?.error).toBe('it is still on: busy');
 });
 
-test('a fault that waits for an operation strikes right after the next one', () => {
+test('injects a triggered fault right after the next matching operation', () => {
   const waiting = { ...CUT, after: 'compact' };
   const struck = (...told: readonly (readonly [ns: number, f: string])[]) => {
     const { run, system, untilIdle } = lab(0, waiting);
@@ -96,7 +96,7 @@ test('a fault that waits for an operation strikes right after the next one', () 
   expect(struck([1.1e9, 'put'])).toEqual([2e9, 3e9]);
 });
 
-test('faults that wait are never on together, whether their operation comes or not', () => {
+test('never overlaps triggered faults, whether or not their operation occurs', () => {
   const waiting = { ...CUT, after: 'compact' };
   const { run, system, untilIdle } = lab(0, waiting, { ...waiting, id: 2, atNs: 2.2e9 });
   run.start();
@@ -113,7 +113,7 @@ test('faults that wait are never on together, whether their operation comes or n
   expect(late.run.records.map(({ startNs }) => startNs)).toEqual([2e9, 3e9]);
 });
 
-test('a run without a system any more begins and undoes nothing', () => {
+test('neither injects nor heals anything after the system is gone', () => {
   for (const begun of [false, true]) {
     const { run, undos, events, untilIdle } = lab(0);
     run.start();

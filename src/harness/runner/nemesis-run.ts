@@ -1,7 +1,7 @@
 /**
- * Carries out a schedule of faults on a system. Every fault is recorded before it is applied, checked for its effect
- * by what the system measured, and undone, also when the run is cut short. A kind of which no fault had an effect
- * (its node was dead just then, say) gets one more turn when all others are over.
+ * Executes a fault schedule. Each fault is recorded before it is injected, checked for its measured effect, and healed,
+ * even if the run is interrupted. A kind of fault that never took effect (because its node happened to be down, for
+ * example) is retried once after all the others.
  */
 import type { NodeName, OpName } from '../../base/operation.ts';
 import type { Fault, FaultKind, FaultReport, Link } from '../nemesis/fault.ts';
@@ -9,26 +9,29 @@ import { shapeOf } from '../nemesis/kinds.ts';
 import type { NemesisEvent } from '../../history/event.ts';
 import type { System } from '../target.ts';
 
-/** What became of one planned fault. */
+/** The outcome of one planned fault. */
 export interface FaultRecord {
   readonly fault: Fault;
-  /** Nodes and links as they were resolved when it was injected. */
+  /** The nodes and links, as resolved at injection. */
   readonly nodes: readonly NodeName[];
   readonly links: readonly Link[];
-  /** Since the run began; undefined: it was never begun, or never ended. */
+  /** Times are relative to the start of the run, and undefined for a stage that was not reached. */
   readonly startNs: number | undefined;
-  /** When it was told to end. The time from then to `stopNs` is what the system took to come back: a restart, say. */
+  /** The time at which healing started. The interval until `stopNs` is what healing took, such as a restart. */
   readonly endNs: number | undefined;
   readonly stopNs: number | undefined;
   readonly counters: Readonly<Record<string, number>>;
-  /** Proof that it had an effect. */
+  /** Whether the fault demonstrably took effect. */
   readonly bitten: boolean;
   readonly error: string | undefined;
 }
 
 type Draft = { -readonly [K in keyof FaultRecord]: FaultRecord[K] } & {
   state: 'planned' | 'starting' | 'on' | 'stopping' | 'off';
-  /** `operation`: its time has come, and it waits for one. `turn`: it waited in vain, and begins when no other is on. */
+  /**
+   * `operation` means that the fault is due and waits for its trigger. `turn` means that the trigger never came, so it
+   * starts once no other fault is active.
+   */
   waits: 'operation' | 'turn' | undefined;
   cutShort: boolean;
 };
@@ -37,20 +40,20 @@ export interface NemesisRunOptions {
   readonly system: Pick<System, 'nowNs' | 'at' | 'inject' | 'undo'>;
   readonly recorder: { nemesis(f: string, value: NemesisEvent['value']): NemesisEvent };
   readonly faults: readonly Fault[];
-  /** A kind begins its one more turn. */
+  /** Called when an ineffective kind of fault is retried. */
   readonly onAgain?: (kind: FaultKind) => void;
-  /** A fault began or ended. */
+  /** Called when a fault starts or ends. */
   readonly onChange?: (record: FaultRecord, phase: 'start' | 'stop') => void;
-  /** Called once: every fault that was begun is undone. */
+  /** Called once, when every injected fault has been healed. */
   readonly onDone: () => void;
 }
 
-/** A process may end this long after its disk was mended, by a write that had failed before. */
+/** A process may exit this long after its disk was healed, because of an earlier failed write. */
 const LATE_NS = 2e9;
-/** How often hermes tries to undo a fault, and the time between tries. */
+/** The number of attempts to heal a fault. */
 const UNDO_TRIES = 5;
 const UNDO_AGAIN_NS = 500e6;
-/** Time before a second turn, so that nodes that were struck can come back. */
+/** The delay before a retry, which lets affected nodes recover. */
 const AGAIN_NS = 3e9;
 
 function draftOf(fault: Fault): Draft {
@@ -76,7 +79,7 @@ export class NemesisRun {
   #startNs = 0;
   #stopped = false;
   #done = false;
-  /** Every kind had its second turn, if it needed one. */
+  /** Whether the ineffective kinds have already been retried. */
   #tried = false;
   readonly #cancels: (() => void)[] = [];
 
@@ -104,21 +107,21 @@ export class NemesisRun {
     );
   }
 
-  /** Begins. The system's present time is the run's time 0. */
+  /** Starts the schedule, taking the system's current time as time 0. */
   start(): void {
     this.#startNs = this.#o.system.nowNs();
     for (const draft of this.#drafts) this.#at(draft.fault.atNs, () => this.#await(draft));
     this.#checkDone();
   }
 
-  /** A client's operation succeeded: faults that waited for one strike. */
+  /** Reports a successful operation, which triggers the faults that wait for it. */
   after(f: OpName): void {
     if (this.#stopped) return;
     for (const draft of this.#drafts)
       if (draft.waits !== undefined && draft.fault.after === f) this.#beginAlone(draft);
   }
 
-  /** Begins no further fault and undoes those that are on. Idempotent. */
+  /** Stops injecting faults and heals the active ones. It is idempotent. */
   stop(): void {
     this.#stopped = true;
     for (const cancel of this.#cancels.splice(0)) cancel();
@@ -129,14 +132,14 @@ export class NemesisRun {
     this.#checkDone();
   }
 
-  /** For a system that is gone: from now on nothing is begun, undone or reported. */
+  /** Stops injecting, healing and reporting, because the system no longer exists. */
   abandon(): void {
     this.#stopped = true;
     this.#done = true;
     for (const cancel of this.#cancels.splice(0)) cancel();
   }
 
-  /** A fault that waits for an operation strikes all the same when its time is over. */
+  /** A triggered fault is injected anyway if its operation does not occur within its duration. */
   #await(draft: Draft): void {
     const { after, atNs, forNs } = draft.fault;
     if (after === undefined) return this.#begin(draft);
@@ -148,7 +151,10 @@ export class NemesisRun {
     });
   }
 
-  /** Its time is not that of the schedule, which has no two faults at once that would take all data. */
+  /**
+   * A triggered fault starts off schedule, so it must not overlap another. The schedule avoids overlaps that would
+   * destroy all data.
+   */
   #beginAlone(draft: Draft): void {
     if (this.#drafts.every(({ state }) => state === 'planned' || state === 'off'))
       this.#begin(draft);
@@ -180,7 +186,7 @@ export class NemesisRun {
     this.#undo(draft, UNDO_TRIES);
   }
 
-  /** Undoes the fault. If that fails, it tries again, so that the fault does not stay for the rest of the run. */
+  /** Heals the fault and retries on failure, so that it does not stay active for the rest of the run. */
   #undo(draft: Draft, tries: number): void {
     const { system } = this.#o;
     system.undo(draft.fault.id, (report) => {
@@ -236,7 +242,7 @@ export class NemesisRun {
     this.#o.onDone();
   }
 
-  /** Plans one more turn for each kind that never had an effect, one after the other. False: there is none. */
+  /** Schedules one retry for each kind that never took effect, and returns whether there is any. */
   #again(): boolean {
     this.#tried = true;
     const toothless = [...new Set(this.#drafts.map(({ fault }) => fault.kind))].filter(
@@ -246,7 +252,8 @@ export class NemesisRun {
     let id = Math.max(0, ...this.#drafts.map(({ fault }) => fault.id));
     const drafts = toothless.map((kind) => {
       const own = this.#drafts.flatMap(({ fault }) => (fault.kind === kind ? [fault] : []));
-      // A disk fault shows only when its node writes. `atOnce` makes it write: without other faults that may take long.
+      // A disk fault takes effect only when its node writes, which may take long without other faults. `atOnce` forces
+      // a write.
       const fault = own.find(({ params }) => 'atOnce' in params) ?? (own[0] as Fault);
       const params = 'atOnce' in fault.params ? { ...fault.params, atOnce: 1 } : fault.params;
       const again = draftOf({ ...fault, params, id: ++id, atNs });

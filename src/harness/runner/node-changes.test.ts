@@ -12,7 +12,7 @@ const status = (more: Partial<NodeStatus>): NodeStatus =>
     ...more,
   }) as NodeStatus;
 
-test('tells what differs from the last look at the same node, and nothing else', () => {
+test("reports only what changed since the node's previous sample", () => {
   const changes = new NodeChanges();
   expect(changes.of('n1', status({})).map(({ type }) => type)).toEqual([
     'state',
@@ -35,7 +35,7 @@ test('tells what differs from the last look at the same node, and nothing else',
   expect(changes.of('n1', undefined)).toEqual([{ type: 'state', node: 'n1', state: 'silent' }]);
 });
 
-test('tells who leads, and by the first of its facts since when', () => {
+test('reports the leader together with its term', () => {
   const changes = new NodeChanges();
   const leads = (term: number, commit: number): NodeStatus =>
     status({ role: 'leader', facts: { term, commit }, leaseLeftUs: null });
@@ -52,7 +52,7 @@ test('tells who leads, and by the first of its facts since when', () => {
   expect(changes.of('n1', follows)).toEqual([{ type: 'role', node: 'n1', role: 'follower' }]);
 });
 
-test('says nothing of leases where there are none', () => {
+test('reports no lease changes for a protocol without leases', () => {
   const types = new NodeChanges().of('n1', status({ leaseLeftUs: null })).map(({ type }) => type);
   expect(types).not.toContain('lease');
 });

@@ -1,15 +1,14 @@
 /**
- * What changed at a node between two looks at it: its state, its role, its view, whether it holds a lease. These are
- * lines of `events.jsonl`, so that drawings need not compare samples.
+ * Detects changes in a node's state, role, view and lease between two samples. They are written to `events.jsonl`, so
+ * that charts need not compare samples.
  */
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 
-/** One change. */
 export type NodeChange =
   | {
       readonly type: 'state';
       readonly node: NodeName;
-      /** `silent`: it did not answer in time. */
+      /** `silent` means that the node did not respond in time. */
       readonly state: NodeStatus['state'] | 'silent';
     }
   | {
@@ -19,7 +18,7 @@ export type NodeChange =
       readonly members: NodeStatus['members'];
     }
   | { readonly type: 'lease'; readonly node: NodeName; readonly held: boolean }
-  /** `of`: a leader's first fact, as in `term 3`. */
+  /** For a leader, `of` is its first status field, such as `term 3`. */
   | {
       readonly type: 'role';
       readonly node: NodeName;
@@ -27,7 +26,7 @@ export type NodeChange =
       readonly of?: string;
     };
 
-/** When it was seen, since the run began. */
+/** A change with the time at which it was observed, relative to the start of the run. */
 export type TimedChange = NodeChange & { readonly timeNs: number };
 
 export class NodeChanges {
@@ -36,7 +35,7 @@ export class NodeChanges {
   readonly #leases = new Map<NodeName, boolean>();
   readonly #roles = new Map<NodeName, string>();
 
-  /** The changes since the last look. At the first look everything counts as changed. */
+  /** Returns the changes since the previous sample. In the first sample, everything counts as changed. */
   of(node: NodeName, status: NodeStatus | undefined): NodeChange[] {
     const changes: NodeChange[] = [];
     const state = status?.state ?? 'silent';
@@ -57,7 +56,7 @@ export class NodeChanges {
   }
 }
 
-/** Remembers the value. True: it is not the one remembered before. */
+/** Stores the value and returns whether it differs from the previous one. */
 function differs<T>(seen: Map<NodeName, T>, node: NodeName, value: T): boolean {
   const same = seen.get(node) === value;
   seen.set(node, value);

@@ -3,7 +3,7 @@ import type { NodeName } from '../../base/operation.ts';
 
 export interface Panic {
   readonly node: NodeName;
-  /** The number of the first matching line, from 1. */
+  /** The number of the first matching line, counted from 1. */
   readonly line: number;
   /** That line and the few after it, which hold the message or the top of the stack. */
   readonly excerpt: readonly string[];

@@ -1,4 +1,4 @@
-/** A recorded run, found by what a person typed: its plan, and its results if it came to an end. */
+/** Reads a recorded run's plan, and its results if it finished. */
 import { readFile } from 'node:fs/promises';
 import { UserError } from '../../base/user-error.ts';
 import { locate, type RunFolder } from '../../history/store.ts';
@@ -8,28 +8,28 @@ import type { Results } from './results.ts';
 export interface RecordedRun {
   readonly folder: RunFolder;
   readonly plan: Plan;
-  /** Undefined: the run ended before it had any. */
+  /** It is undefined if the run did not finish. */
   readonly results: Results | undefined;
 }
 
-/** `argument`: as `locate` takes it. Throws a `UserError` where there is no run with a plan. */
+/** `argument` may have any form that `locate` accepts. Throws a `UserError` if there is no run with a plan. */
 export async function readRun(argument: string | undefined, store: string): Promise<RecordedRun> {
   const { run: folder, history } = await locate(argument, store);
   if (folder === undefined)
     throw new UserError(
-      `${history} is a history alone, no run.`,
-      "Give a run's folder or its seed.",
+      `${history} is a standalone history, not a run.`,
+      "Give a run's directory or its seed.",
     );
   const plan = await readDocument<Plan>(folder.plan);
   if (plan?.format !== 'hermes-plan/1')
     throw new UserError(
-      `${folder.plan} is no plan of this version.`,
-      'Give the folder of a run that hermes fuzz made.',
+      `${folder.plan} is missing or is not a plan in a supported format.`,
+      'Give the directory of a run that hermes fuzz recorded.',
     );
   return { folder, plan, results: await readDocument<Results>(folder.results) };
 }
 
-/** The JSON document in a file of a run. Undefined: it is missing or damaged. */
+/** Reads a JSON file of a run. Returns undefined if it is missing or corrupt. */
 export async function readDocument<T>(path: string): Promise<T | undefined> {
   try {
     return (JSON.parse(await readFile(path, 'utf8')) as T | null) ?? undefined;

@@ -1,7 +1,7 @@
-/** Reads `events.jsonl` for drawings. */
+/** Reads `events.jsonl` for charts. */
 import { readFile } from 'node:fs/promises';
 
-/** Changes, faults and phases in order, without samples of state. A line that breaks off is skipped. */
+/** Returns the changes, faults and phases in order, without the status samples. A truncated line is skipped. */
 export async function readSamples(path: string): Promise<Readonly<Record<string, unknown>>[]> {
   const text = await readFile(path, 'utf8');
   return text.split('\n').flatMap((line) => {

@@ -116,7 +116,7 @@ function partsOf(verdict: Verdict, faults: readonly FaultRecord[] = []): ResultP
 
 const JUDGED = { checker: 'zones 1 key', operations: 3, keys: 1 } as const;
 
-test('a pass carries its power, its figures and the line that repeats it', () => {
+test('a valid result includes the self-check, the metrics and the repeat command', () => {
   const verdict: Verdict = {
     valid: true,
     ...JUDGED,
@@ -140,7 +140,7 @@ test('a pass carries its power, its figures and the line that repeats it', () =>
   });
 });
 
-test('a pass without extras has none; an unknown says why', () => {
+test('omits absent fields, and gives the reason for an unknown result', () => {
   const bare = makeResults(partsOf({ valid: true, ...JUDGED }));
   expect(bare).not.toHaveProperty('power');
   expect(bare).not.toHaveProperty('weak');
@@ -149,7 +149,7 @@ test('a pass without extras has none; an unknown says why', () => {
   expect(makeResults(partsOf(unknown))).toMatchObject({ reason: 'time', why: 'too long' });
 });
 
-test('a failure carries the operations that show it, each with what came back', () => {
+test('an invalid result includes the offending operations with their completions', () => {
   const anomaly = { type: 'nonlinearizable', key: 1, why: 'so', operations: [0], optional: [4] };
   const results = makeResults(partsOf({ valid: false, ...JUDGED, anomalies: [anomaly] }));
   expect(results.anomalies).toEqual([anomaly]);
@@ -157,7 +157,7 @@ test('a failure carries the operations that show it, each with what came back', 
   expect(evidenceOf([{ ...anomaly, optional: [] }], EVENTS).map((e) => e.index)).toEqual([0, 2]);
 });
 
-test('faults: when, whether they bit, and what was never begun', () => {
+test("reports each fault's timing and effect, and faults that never started", () => {
   const faults = [record({}), record({ startNs: undefined, stopNs: undefined, error: 'refused' })];
   const results = makeResults(partsOf({ valid: true, ...JUDGED }, faults));
   const [first, second] = results.faults;
@@ -178,7 +178,7 @@ test('faults: when, whether they bit, and what was never begun', () => {
   expect(second).toMatchObject({ startMs: null, stopMs: null, error: 'refused' });
 });
 
-test('errors are counted by their text, numbers cut out', () => {
+test('counts errors by message, ignoring numbers', () => {
   const { errors, operations } = makeResults(partsOf({ valid: true, ...JUDGED }));
   expect(errors).toHaveLength(1);
   expect(errors[0]?.count).toBe(1);

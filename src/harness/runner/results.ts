@@ -1,6 +1,5 @@
 /**
- * `results.json`, which is also what `hermes fuzz --json` prints: the verdict and the figures of one
- * run. Plain data; nothing in it needs the program to be read.
+ * Builds `results.json`, which `hermes fuzz --json` also prints: the verdict and the metrics of one run, as plain data.
  */
 import type { NodeName } from '../../base/operation.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
@@ -24,34 +23,34 @@ export interface FaultResult
   extends
     Pick<Fault, 'id' | 'kind' | 'shape'>,
     Pick<FaultRecord, 'nodes' | 'links' | 'bitten' | 'counters'> {
-  /** In words: `partition halves {n1 n2 | n3}`. */
+  /** A description such as `partition halves {n1 n2 | n3}`. */
   readonly text: string;
-  /** Since the run began; null: it was never begun. */
+  /** The time since the start of the run, or null if the fault never started. */
   readonly startMs: number | null;
   readonly stopMs: number | null;
-  /** Longest time for which clients of running nodes got nothing while it was on; null: not begun. */
+  /** The longest outage for clients of running nodes during the fault, or null if it never started. */
   readonly gapMs: number | null;
-  /** From its end until all nodes served again; null: not seen. */
+  /** The time from the end of the fault until all nodes served again, or null if that was not observed. */
   readonly recoveryMs: number | null;
   readonly error?: string;
 }
 
-/** How late the recorder's event loop was, in ms: its time stamps are no more exact than that. */
+/** The delay of the recorder's event loop, which bounds the accuracy of its timestamps. */
 export interface LoopDelay {
   readonly p50Ms: number;
   readonly p99Ms: number;
   readonly maxMs: number;
 }
 
-/** The first violation that was seen while the run went on. */
+/** The first violation that the online check detected. */
 export interface SeenResult {
-  /** Since the run began. */
+  /** The time since the start of the run. */
   readonly atMs: number;
-  /** The operation whose beginning or end proved the violation. */
+  /** The operation whose invocation or completion proved the violation. */
   readonly f: string;
   readonly key: number | string | null;
   readonly event: number;
-  /** True: the run ended because of it (`--stop-on-violation`). */
+  /** Whether the run was stopped because of it (`--stop-on-violation`). */
   readonly stopped: boolean;
 }
 
@@ -61,11 +60,11 @@ export interface Results extends VerdictDocument, Pick<Plan, Planned | 'skipped'
   readonly workload: string;
   readonly clients: number;
   readonly durationMs: number;
-  /** Cut short on request. */
+  /** Whether the user stopped the run early. */
   readonly interrupted: boolean;
-  /** Outcomes of the clients' operations, without the `finalReads`. */
+  /** The outcomes of the workload's operations, excluding the final reads. */
   readonly outcomes: Readonly<Record<'ok' | 'mismatch' | 'fail' | 'info', number>>;
-  /** Reads of every key on every node, after everything was healed. */
+  /** The number of final reads, which cover every key on every node after healing. */
   readonly finalReads: number;
   /** The write that ended the run. It is absent if the run had none. */
   readonly finalWrite?: Driven['finalWrite'];
@@ -73,33 +72,33 @@ export interface Results extends VerdictDocument, Pick<Plan, Planned | 'skipped'
   /** Client errors, most frequent first. `#` stands for a number that varies. */
   readonly errors: readonly { readonly error: string; readonly count: number }[];
   readonly faults: readonly FaultResult[];
-  /** Figures of the faults by kind. */
+  /** The fault metrics, aggregated by kind. */
   readonly faultKinds: readonly KindService[];
   readonly service: { readonly longestGapMs: number; readonly longestGapNode: NodeName | null };
-  /** The first and the last epoch of the views that nodes were in; null: none named a view. */
+  /** The first and last view epochs that nodes reported, or null if none did. */
   readonly epochs: { readonly first: number; readonly last: number } | null;
-  /** The leaders in order, each with its term (`term 3`), where nodes tell it. */
+  /** The leaders in order, each with its term (`term 3`), if the nodes report them. */
   readonly leaders?: readonly { readonly node: NodeName; readonly of: string }[];
   readonly recorder: { readonly loopDelay: LoopDelay };
-  /** Simulated runs: a hash of everything that happened; equal for equal plans. */
+  /** For a simulated run, a hash of all its events. Equal plans give equal hashes. */
   readonly traceHash?: string;
-  /** The violation that was found while the run went on; null: none. */
+  /** The violation that the online check detected, if any. */
   readonly seen: SeenResult | null;
-  /** What only the check at the end could judge, and why. Checks have their names, keys their numbers. */
+  /** The checks and keys that the online check deferred to the final check, with the reasons. */
   readonly judgedLate: readonly string[];
   readonly notes: readonly string[];
-  /** Machines that went away in mid-run, and the nodes there; absent: none. */
+  /** The hosts that became unreachable during the run, with their nodes. */
   readonly lostHosts?: Driven['lostHosts'];
   /** The last lines of each node's log, if the cluster did not recover. */
   readonly logs?: Readonly<Record<NodeName, readonly string[]>>;
-  /** What could not be cleaned up. */
+  /** The resources that could not be cleaned up. */
   readonly left: readonly string[];
   readonly files: Readonly<Record<string, string>>;
-  /** The line that repeats the run. */
+  /** The command that repeats the run. */
   readonly again: string;
 }
 
-/** The results of a run in short. */
+/** The subset of the results that summaries need. */
 export type RunOutcome = Pick<
   Results,
   'seed' | 'system' | 'workload' | 'durationMs' | 'valid' | 'reason' | 'why' | 'anomalies' | 'again'
@@ -118,7 +117,6 @@ export interface ResultParts {
   readonly logs?: Results['logs'];
 }
 
-/** Puts everything together. */
 export function makeResults(parts: ResultParts): Results {
   const { plan, verdict, driven, events, folder } = parts;
   const lost = driven.lostHosts?.flatMap(({ nodes }) => nodes) ?? [];
@@ -193,7 +191,7 @@ function leadersOf({ changes }: Driven): Pick<Results, 'leaders'> {
 
 function epochsOf({ changes }: Pick<Driven, 'changes'>): Results['epochs'] {
   const epochs = changes.flatMap((change) =>
-    // Epoch 0: the node has not been told of any view yet.
+    // Epoch 0 means that the node has not learned a view yet.
     change.type === 'view' && change.epoch > 0 ? [change.epoch] : [],
   );
   return epochs.length === 0 ? null : { first: Math.min(...epochs), last: Math.max(...epochs) };

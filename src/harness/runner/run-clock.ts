@@ -1,4 +1,4 @@
-/** The clock of a run: the system's, counted from the first operation. */
+/** The system's clock, offset so that the first operation is at time 0. */
 import type { System } from '../target.ts';
 
 export class RunClock {
@@ -9,17 +9,17 @@ export class RunClock {
     this.#system = system;
   }
 
-  /** Now is 0. */
+  /** Sets the current time as time 0. */
   begin(): void {
     this.#startNs = this.#system.nowNs();
   }
 
-  /** Nanoseconds since the run began; 0 before that. */
+  /** Returns the nanoseconds since the start of the run, or 0 before it. */
   nowNs(): number {
     return this.#startNs === undefined ? 0 : this.#system.nowNs() - this.#startNs;
   }
 
-  /** The system's time at which this clock shows `ns`. */
+  /** Converts a time of this clock to system time. */
   systemNs(ns: number): number {
     return (this.#startNs ?? this.#system.nowNs()) + ns;
   }

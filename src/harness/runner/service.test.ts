@@ -46,7 +46,7 @@ function fault(
 }
 
 describe('service', () => {
-  test('a gap goes from the first unanswered question to the next answer at that node', () => {
+  test("measures a gap from the first unanswered request to the node's next response", () => {
     const events = [
       event(0, 'invoke', 'n1'),
       event(1, 'ok', 'n1'),
@@ -63,7 +63,7 @@ describe('service', () => {
     });
   });
 
-  test('a node that stood still has no live clients', () => {
+  test('ignores gaps at a paused node', () => {
     const events = [
       event(0, 'invoke', 'n1'),
       event(5, 'invoke', 'n2'),
@@ -78,7 +78,7 @@ describe('service', () => {
     expect(measureService(events, [fault(1, 'partition', 10, 480, [])], []).longestGapMs).toBe(500);
   });
 
-  test('recovery is the time from the end of a fault to the last node that answered again', () => {
+  test("measures recovery from the end of a fault to the last node's first response", () => {
     const events = [
       event(10, 'invoke', 'n1'),
       event(11, 'invoke', 'n2'),
@@ -119,7 +119,7 @@ describe('service', () => {
     ]);
   });
 
-  test('a killed node has no clients: it is back when it says that it serves', () => {
+  test('considers a killed node recovered when it reports that it is serving', () => {
     const events = [
       event(0, 'invoke', 'n1'),
       event(5, 'ok', 'n1'),
@@ -140,7 +140,7 @@ describe('service', () => {
       measureService(events, [kill], changes).faults[1]?.recoveryMs;
     expect(recoveryOf(fault(1, 'kill', 50, 200, ['n2']))).toBe(300);
     expect(recoveryOf(fault(1, 'kill', 600, 800, ['n1']))).toBeNull();
-    // A node that never says how it is (a system without such a look) is judged by its clients.
+    // For a system that reports no status, only the clients' responses count.
     expect(recoveryOf(fault(1, 'kill', 50, 200, ['n3']))).toBe(60);
   });
 });

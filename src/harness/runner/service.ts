@@ -1,7 +1,6 @@
 /**
- * How well clients were served while things broke: the longest gap, the gap that each fault made, and how soon after
- * each fault every node answered again. Computed from the history and, for nodes that no client asked, from what they
- * said of themselves: no client is connected to a node that was killed.
+ * Measures availability during faults: the longest gap, the gap of each fault, and the time to recover from it. This
+ * uses the history and, because no client is connected to a killed node, the nodes' reported states.
  */
 import type { NodeName } from '../../base/operation.ts';
 import { isResponse } from '../../base/outcomes.ts';
@@ -11,48 +10,48 @@ import type { FaultRecord } from './nemesis-run.ts';
 import type { TimedChange } from './node-changes.ts';
 
 export interface Service {
-  /** Longest time for which clients of a node that ran asked and got nothing, in ms. */
+  /** The longest time for which the clients of a running node got no response. */
   readonly longestGapMs: number;
   readonly longestGapNode: NodeName | undefined;
-  /** By fault id. */
+  /** The measurements by fault id. */
   readonly faults: Readonly<Record<number, FaultService>>;
 }
 
-/** What clients saw of one fault. Faults that are on together share what clients saw. */
+/** The availability during one fault. Overlapping faults share their measurements. */
 export interface FaultService {
-  /** Longest availability gap at nodes that ran, among those that overlap with the fault, in ms. */
+  /** The longest gap at a running node that overlaps the fault. */
   readonly gapMs: number;
   /**
-   * Time from its end until every node served again, in ms; null: that was not seen. A node serves when it answers
-   * its clients; a node that the fault struck must also say that it serves.
+   * The time from the end of the fault until every node served again, or null if that was not observed. A node serves
+   * when it responds to its clients; an affected node must also report that it is serving.
    */
   readonly recoveryMs: number | null;
 }
 
-/** All faults of one kind together. */
+/** The measurements of all faults of one kind. */
 export interface KindService {
   readonly kind: FaultKind;
   readonly begun: number;
   readonly bitten: number;
-  /** Longest availability gap, in ms. */
+  /** The longest availability gap. */
   readonly gapMs: number;
-  /** Times to recovery, in ms; null: none was seen. */
+  /** The recovery times are null if no recovery was observed. */
   readonly recoveryMedianMs: number | null;
   readonly recoveryWorstMs: number | null;
-  /** Faults after which not every node had answered when the history ended. */
+  /** The number of faults after which some node had not responded by the end of the history. */
   readonly unrecovered: number;
 }
 
-/** A stretch in which a node's clients asked and nothing was answered, since the run began. */
+/** An interval in which a node's clients sent requests and got no response. */
 interface Gap {
   readonly node: NodeName;
   readonly fromNs: number;
   readonly toNs: number;
-  /** The history ended before an answer came. */
+  /** Whether the history ended before a response arrived. */
   readonly open: boolean;
 }
 
-/** `faults` have their measured times; `events` and `changes` are in order. */
+/** `events` and `changes` must be in time order. */
 export function measureService(
   events: readonly HistoryEvent[],
   faults: readonly FaultRecord[],
@@ -75,7 +74,7 @@ export function measureService(
   };
 }
 
-/** By kind, in the order in which kinds were first begun. */
+/** Aggregates by kind, in the order in which the kinds first started. */
 export function serviceByKind(
   faults: readonly FaultRecord[],
   service: Pick<Service, 'faults'>,
@@ -151,7 +150,7 @@ function strikesProcess({ fault, nodes, startNs, stopNs }: FaultRecord, gap: Gap
   );
 }
 
-/** A gap begins with the first invocation after an answer and ends with the next answer. */
+/** A gap starts with the first invocation after a response and ends with the next response. */
 function findGaps(events: readonly HistoryEvent[]): Gap[] {
   const asked = new Map<NodeName, number>();
   const gaps: Gap[] = [];
@@ -171,9 +170,8 @@ function findGaps(events: readonly HistoryEvent[]): Gap[] {
 }
 
 /**
- * Time from `endNs`, when the fault was told to end, until each node had answered: to the latest end of all gaps that
- * were open between then and `stopNs`. A node that nobody asked in that time kept nobody waiting. Null: a gap was
- * open to the end of the history.
+ * Returns the time from `endNs` to the end of the last gap that was open between `endNs` and `stopNs`. A node that got
+ * no request in that interval delayed no client. Returns null if a gap lasted to the end of the history.
  */
 function recovery(gaps: readonly Gap[], endNs: number, stopNs: number): number | null {
   const waited = gaps.filter((gap) => gap.fromNs <= stopNs && (gap.open || gap.toNs > endNs));
@@ -181,7 +179,10 @@ function recovery(gaps: readonly Gap[], endNs: number, stopNs: number): number |
   return waited.length === 0 ? 0 : ms(Math.max(...waited.map((gap) => gap.toNs)) - endNs);
 }
 
-/** Time from `endNs` until the node said that it serves. 0: it never stopped saying so, or never says it. */
+/**
+ * Returns the time from `endNs` until the node reported that it is serving, or 0 if it never stopped or never reports a
+ * state.
+ */
 function untilServing(
   changes: readonly TimedChange[],
   node: NodeName,

@@ -4,13 +4,13 @@ import { makePlan } from '../plan/make-plan.ts';
 import { setupOf } from './setup-of.ts';
 import { prepareTest } from '../plan/test-setup.ts';
 
-test('a run of a foreign system is repeated without saying where its target lies', async () => {
+test("repeats a run of a user's target without being given its path", async () => {
   const system = fileURLToPath(new URL('../../../examples/counter/target.ts', import.meta.url));
   const { request, context } = await prepareTest({ system, runtime: 'process' });
   const plan = makePlan(request, 1, context);
   expect(plan.target?.path).toBe(system);
   expect((await setupOf(plan, undefined)).context.system).toBe('counter');
   const { target: _, ...old } = plan;
-  await expect(setupOf(old, undefined)).rejects.toThrow('does not say where');
+  await expect(setupOf(old, undefined)).rejects.toThrow('does not record the path');
   expect((await setupOf(old, system)).context.system).toBe('counter');
 });

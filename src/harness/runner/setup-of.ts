@@ -1,4 +1,4 @@
-/** The setup that a recorded plan names, to run it once more. */
+/** Restores the setup that a recorded plan describes, so that the plan can run again. */
 import { UserError } from '../../base/user-error.ts';
 import { UNKNOWN_SYSTEM } from './client-program.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -6,16 +6,15 @@ import { TARGETS } from '../plan/user-modules.ts';
 import { prepareTest, type TestSetup } from '../plan/test-setup.ts';
 
 /**
- * `system`: the path of a target, instead of the one that the plan names. Throws a `UserError` where the setup
- * is not there: the cluster is down, the target's file is unknown.
+ * `system` overrides the plan's target. Throws a `UserError` if the cluster is down or the target's file is unknown.
  */
 export async function setupOf(plan: Plan, system: string | undefined): Promise<TestSetup> {
   const builtIn = builtInSystem(plan);
   const needsNoTarget = plan.client !== undefined && plan.system === UNKNOWN_SYSTEM.name;
   if (plan.protocol === '' && !needsNoTarget && (system ?? plan.target ?? builtIn) === undefined)
     throw new UserError(
-      `that run was one of the system ${plan.system}, and its plan does not say where the target lies.`,
-      'Give its file: --target ./target.ts.',
+      `that run tested ${plan.system}, but its plan does not record the path of the target.`,
+      'Give the path, for example --target ./target.ts.',
     );
   const [, where, name] = /^(cluster|address) (.+)$/.exec(plan.runtime) ?? [];
   return prepareTest({
@@ -28,12 +27,12 @@ export async function setupOf(plan: Plan, system: string | undefined): Promise<T
     system: system ?? plan.target?.path ?? builtIn,
     [plan.runtime === 'docker' ? 'image' : 'bin']: plan.build?.path,
     client: plan.client,
-    // The plan holds its faults.
+    // The plan already contains its faults.
     nemesis: ['none'],
   });
 }
 
-/** The name of a system that comes with the program; undefined: our own replicas, or a target of the user's. */
+/** Returns the name of the plan's system if it is one of the built-in third-party targets. */
 function builtInSystem({ protocol, system }: Plan): string | undefined {
   return protocol === '' && TARGETS.includes(system) ? system : undefined;
 }

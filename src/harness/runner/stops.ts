@@ -1,7 +1,7 @@
-/** The two ways to end work that goes on. */
+/** The two ways to stop work in progress. */
 export interface Stops {
-  /** Aborted: it ends cleanly and soon, and what it has by then counts. */
+  /** Stops the work early but cleanly, keeping its partial result. */
   readonly interrupt: AbortSignal;
-  /** Aborted: everything is cleaned up at once, and the work rejects with the signal's reason. */
+  /** Cleans up immediately and rejects with the signal's reason. */
   readonly abort: AbortSignal;
 }

@@ -20,7 +20,7 @@ const timeout = { type: 'info', error: 'timeout' } as const;
 const ok = { type: 'ok', value: null } as const;
 const fail = (error: string) => ({ type: 'fail', error }) as const;
 
-test('an operation is unanswered after 20 attempts without one response', () => {
+test('flags an operation after 20 attempts without a response', () => {
   expect(tallyOf([19, write, timeout]).unanswered).toEqual([]);
   expect(tallyOf([1, write, ok], [50, write, timeout]).unanswered).toEqual([]);
   expect(tallyOf([19, write, timeout], [1, write, fail('denied')]).unanswered).toEqual([
@@ -28,7 +28,7 @@ test('an operation is unanswered after 20 attempts without one response', () => 
   ]);
 });
 
-test('mismatches and refused locks are responses, and other failures are not', () => {
+test('counts mismatches and rejected locks as responses, but not other failures', () => {
   const cas = { f: 'cas', value: [1, 2] };
   expect(tallyOf([20, cas, fail('mismatch')]).unanswered).toEqual([]);
   expect(tallyOf([20, { f: 'acquire', value: null }, fail('held')]).unanswered).toEqual([]);

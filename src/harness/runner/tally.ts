@@ -1,4 +1,4 @@
-/** What a run's clients did so far: counts by outcome, latencies by operation, errors by text. */
+/** Running totals of a run: outcomes and latencies by operation, and errors by message. */
 import type { NodeName } from '../../base/operation.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { count } from '../../base/figures.ts';
@@ -6,7 +6,7 @@ import { Histogram } from '../../base/histogram.ts';
 import { isResponse } from '../../base/outcomes.ts';
 import { within } from '../../base/within.ts';
 
-/** `mismatch`: compare-and-sets that found another value, which makes them reads of it. */
+/** A `mismatch` is a compare-and-set that found a different value, and so acts as a read. */
 const OUTCOMES = ['ok', 'mismatch', 'fail', 'info'] as const;
 type Outcomes = Record<(typeof OUTCOMES)[number], number>;
 
@@ -15,13 +15,13 @@ const MIN_ATTEMPTS = 20;
 const NUMBER_OR_MARK = /\d+(?:\.\d+)*|#/g;
 
 export interface OperationTally extends Outcomes {
-  /** Nanoseconds from invocation to answer, of those that ended `ok` or `mismatch`. */
+  /** The nanoseconds from invocation to response, for `ok` and `mismatch` outcomes. */
   readonly latency: Histogram;
 }
 
-/** Figures of one operation, as `results.json` holds them. */
+/** The metrics of one operation, as stored in `results.json`. */
 export interface OperationFigures extends Readonly<Outcomes> {
-  /** Of those that ended ok or mismatch; null: none did. */
+  /** Latencies cover `ok` and `mismatch` outcomes, and are null if there were none. */
   readonly p50Ms: number | null;
   readonly p99Ms: number | null;
   readonly maxMs: number | null;
@@ -76,7 +76,7 @@ export class Tally {
     }
   }
 
-  /** Sums over all operations. */
+  /** The totals over all operations. */
   get outcomes(): Readonly<Outcomes> {
     const sums = { ok: 0, mismatch: 0, fail: 0, info: 0 };
     for (const tally of this.byOperation.values())
@@ -84,7 +84,7 @@ export class Tally {
     return sums;
   }
 
-  /** Figures by operation, in the order in which operations were first seen. */
+  /** Returns the metrics by operation, in order of first appearance. */
   figures(): Record<string, OperationFigures> {
     return Object.fromEntries(
       [...this.byOperation].map(([f, { ok, mismatch, fail, info, latency }]) => {
@@ -102,7 +102,7 @@ export class Tally {
     return within(this.byOperation, f, make);
   }
 
-  /** Transactions that write are counted apart, so that successful read-only ones cannot hide their failure. */
+  /** Transactions that write are counted separately, so that successful read-only ones cannot hide their failure. */
   #attempt({ f, value }: HistoryEvent, completion: HistoryEvent): void {
     const writes =
       f === 'txn' &&
@@ -129,7 +129,7 @@ export class Tally {
   }
 }
 
-/** `ok 1,086`, `mismatch 94`, `fail 9`, `info 15`. */
+/** Formats the outcomes as `ok 1,086`, `mismatch 94`, and so on. */
 export function outcomeTexts(outcomes: Readonly<Outcomes>): string[] {
   return OUTCOMES.map((outcome) => `${outcome} ${count(outcomes[outcome])}`);
 }

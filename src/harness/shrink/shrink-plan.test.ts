@@ -64,7 +64,7 @@ const plan: ExplicitPlan = {
   final: { rejoinMs: 1, timeoutMs: 1 },
 };
 
-/** Shrinks towards what `fails` demands, and counts. */
+/** Shrinks a plan for as long as `fails` holds, and counts the tries. */
 async function shrunk(
   fails: (candidate: ExplicitPlan) => boolean,
   over = (): boolean => false,
@@ -83,7 +83,7 @@ async function shrunk(
 const values = ({ operations }: ExplicitPlan): unknown[] => operations.map(({ value }) => value);
 
 describe('a plan shrinks to what its failure needs', () => {
-  test('two operations and a fault, nobody else', async () => {
+  test('keeps only the two operations and the fault that matter', async () => {
     const { best, tries } = await shrunk(
       (p) =>
         values(p).includes(17) &&
@@ -95,12 +95,12 @@ describe('a plan shrinks to what its failure needs', () => {
     expect(tries).toBeLessThan(150);
   });
 
-  test('nothing at all where anything fails', async () => {
+  test('removes everything if every plan fails', async () => {
     const { best } = await shrunk(() => true);
     expect(sizeOf(best)).toEqual({ faults: 0, operations: 0, keys: 0, clients: 0, nodes: 2 });
   });
 
-  test('a client that stays works on the node on which it worked', async () => {
+  test('keeps each remaining client on its node', async () => {
     // Client 7 is on n3; its operation is number 27.
     const { best } = await shrunk((p) => values(p).includes(27));
     const [{ client } = operation(0)] = best.operations;
@@ -111,7 +111,7 @@ describe('a plan shrinks to what its failure needs', () => {
     expect(client).toBeLessThan(best.clients.count);
   });
 
-  test('faults are renamed with the nodes, and go with the last that they strike', async () => {
+  test('renames nodes in faults, and drops a fault with its last node', async () => {
     const { best } = await shrunk((p) => p.faults.some(({ id }) => id === 2) && p.nodes.length < 5);
     const [left] = best.faults;
     expect(best.nodes).toEqual(['n1', 'n2', 'n3'].slice(0, best.nodes.length));
@@ -120,7 +120,7 @@ describe('a plan shrinks to what its failure needs', () => {
       expect(best.nodes).toEqual(expect.arrayContaining([from, to]));
   });
 
-  test('hints come first', async () => {
+  test('tries hints first', async () => {
     const sizes: number[] = [];
     await shrinkPlan(plan, {
       attempt: async (p) => {
@@ -134,7 +134,7 @@ describe('a plan shrinks to what its failure needs', () => {
     expect(Math.max(...sizes.slice(2))).toBeLessThanOrEqual(3);
   });
 
-  test('nothing but the operations that are evidence, where there are any', () => {
+  test('keeps only the evidence operations, if there are any', () => {
     const event = ({ client, atNs, ...op }: PlannedOperation): HistoryEvent => ({
       ...{ index: 0, process: client, type: 'invoke', time: atNs },
       ...op,
@@ -143,12 +143,12 @@ describe('a plan shrinks to what its failure needs', () => {
     expect(onlyThese([{ ...event(operation(17)), time: 1 }])(plan)).toBe(plan);
   });
 
-  test('what is left begins at once', async () => {
+  test('moves the remaining events to the start', async () => {
     const { best } = await shrunk((p) => values(p).includes(100));
     expect(best.operations[0]?.atNs).toBe(0);
   });
 
-  test('who interrupts keeps the smallest so far', async () => {
+  test('keeps the smallest plan so far when interrupted', async () => {
     let tries = 0;
     const { best } = await shrunk(
       (p) => {
@@ -163,7 +163,7 @@ describe('a plan shrinks to what its failure needs', () => {
   });
 });
 
-test('the operations of a history are those of its clients, not the last look at all keys', () => {
+test("extracts the workload's operations from a history, without the final reads", () => {
   const event = (index: number, process: number, type: HistoryEvent['type']): HistoryEvent => ({
     index,
     process,
@@ -179,9 +179,9 @@ test('the operations of a history are those of its clients, not the last look at
     event(1, 0, 'info'),
     event(2, 1, 'invoke'),
     event(3, 1, 'ok'),
-    event(4, 2, 'invoke'), // client 0 once more
+    event(4, 2, 'invoke'), // This is client 0 under a new process number.
     event(5, 2, 'ok'),
-    event(6, 5, 'invoke'), // the reads at the end
+    event(6, 5, 'invoke'), // This is a final read.
   ]);
   expect(operations.map(({ client, atNs }) => [client, atNs])).toEqual([
     [0, 0],

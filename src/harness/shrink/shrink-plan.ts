@@ -1,7 +1,7 @@
 /**
- * Makes a failing plan as small as possible. It leaves out faults, then operations, keys, clients and nodes, and
- * begins again, as long as the rest still fails. It knows neither simulator nor sockets: the caller decides what
- * "fails" means, and how often a candidate is run.
+ * Minimizes a failing plan by repeatedly removing faults, operations, keys, clients and nodes for as long as it still
+ * fails. The caller decides what failing means and how often a candidate runs, so this works for simulated and real
+ * runs.
  */
 import { reductions } from '../../base/reductions.ts';
 import type { NodeName } from '../../base/operation.ts';
@@ -13,7 +13,6 @@ import type { Plan } from '../plan/plan.ts';
 /** A plan that lists its operations. */
 export type ExplicitPlan = Plan & { readonly operations: readonly PlannedOperation[] };
 
-/** How large a plan is. */
 export interface PlanSize {
   readonly faults: number;
   readonly operations: number;
@@ -23,22 +22,22 @@ export interface PlanSize {
 }
 
 export interface ShrinkPlanOptions {
-  /** Returns the plan, or a variant of it, that fails as the first one did; undefined: it does not fail. */
+  /** Returns the plan or a variant of it that fails like the original, or undefined if it passes. */
   readonly attempt: (plan: ExplicitPlan) => Promise<ExplicitPlan | undefined>;
-  /** Smaller plans that are likely to fail: tried first, in this order. */
+  /** Reductions that are likely to keep the failure. They are tried first, in order. */
   readonly hints?: readonly ((plan: ExplicitPlan) => ExplicitPlan)[];
-  /** After each candidate; `smaller`: it became the best. */
+  /** Called after each candidate. `smaller` says whether it became the best plan. */
   readonly onTry?: (best: ExplicitPlan, smaller: boolean) => void;
-  /** True: the smallest so far is good enough. */
+  /** Whether to stop and keep the smallest plan so far. */
   readonly over: () => boolean;
 }
 
-/** The plan with exactly the operations that clients invoked, in place of those that a workload makes. */
+/** Returns the plan with the operations that clients actually invoked, instead of a workload that generates them. */
 export function explicit(plan: Plan, events: readonly HistoryEvent[]): ExplicitPlan {
   if (plan.operations !== undefined) return { ...plan, operations: plan.operations };
   const { count } = plan.clients;
-  // Only processes of clients count. After an unknown outcome a client goes on as the process `count` higher. The
-  // reads at the end have processes of their own.
+  // Only client processes count; the final reads have their own. After an indeterminate outcome, a client continues
+  // with its process number plus `count`.
   const processes = new Set(Array.from({ length: count }, (_, client) => client));
   const operations: PlannedOperation[] = [];
   for (const { type, process, time, f, key, value } of events) {
@@ -50,7 +49,7 @@ export function explicit(plan: Plan, events: readonly HistoryEvent[]): ExplicitP
   return withOperations(plan as ExplicitPlan, operations);
 }
 
-/** A hint: leaves out everything after `endNs`, the time of the last evidence. */
+/** Returns a hint that removes everything after `endNs`, the time of the last evidence. */
 export function until(endNs: number): (plan: ExplicitPlan) => ExplicitPlan {
   return (plan) => ({
     ...keeping(plan, ({ atNs }) => atNs <= endNs),
@@ -58,17 +57,17 @@ export function until(endNs: number): (plan: ExplicitPlan) => ExplicitPlan {
   });
 }
 
-/** A hint: keeps only the operations that are evidence. */
+/** Returns a hint that keeps only the operations in the evidence. */
 export function onlyThese(evidence: readonly HistoryEvent[]): (plan: ExplicitPlan) => ExplicitPlan {
   const times = new Set(evidence.map(({ time }) => time));
   return (plan) => {
     const kept = keeping(plan, ({ atNs }) => times.has(atNs));
-    // Reads at the end may be the only evidence, and are no part of the plan.
+    // The evidence may consist only of final reads, which are not part of the plan.
     return kept.ops === 0 ? plan : kept;
   };
 }
 
-/** A hint: keeps only these keys. */
+/** Returns a hint that keeps only these keys. */
 export function onlyKeys(keys: ReadonlySet<number>): (plan: ExplicitPlan) => ExplicitPlan {
   return (plan) => keeping(plan, ({ key }) => keys.has(key));
 }
@@ -83,7 +82,7 @@ export function sizeOf(plan: ExplicitPlan): PlanSize {
   };
 }
 
-/** The smallest plan found; the first one must fail. */
+/** Returns the smallest failing plan that the search finds. `first` must fail. */
 export async function shrinkPlan(
   first: ExplicitPlan,
   options: ShrinkPlanOptions,
@@ -118,7 +117,7 @@ class PlanSearch {
       await this.#try(candidate);
   }
 
-  /** Leaves out as many units (faults, operations, keys, …) as possible. */
+  /** Removes as many units (faults, operations, keys, …) as possible. */
   async without<T>(
     units: (plan: ExplicitPlan) => readonly T[],
     leaveOut: (plan: ExplicitPlan, out: ReadonlySet<T>) => ExplicitPlan | undefined,
@@ -130,7 +129,7 @@ class PlanSearch {
     }
   }
 
-  /** Moves everything to the beginning, where nothing is left to wait for. */
+  /** Shifts all events earlier to remove the idle time at the start. */
   async sooner(): Promise<void> {
     const { operations, faults } = this.best;
     const first = Math.min(...[...operations, ...faults].map(({ atNs }) => atNs));
@@ -142,7 +141,7 @@ class PlanSearch {
     });
   }
 
-  /** Makes simulated clocks and links regular, if the failure does not need them otherwise. */
+  /** Removes clock errors and slow messages from a simulated plan, unless the failure needs them. */
   async plainer(): Promise<void> {
     const { sim } = this.best;
     if (sim === undefined) return;
@@ -161,7 +160,7 @@ class PlanSearch {
   }
 }
 
-/** Shorter waits at the beginning stay, ns. */
+/** An idle start shorter than this is not worth removing. */
 const SOON_NS = 1e6;
 
 function withoutFaults(plan: ExplicitPlan, out: ReadonlySet<Fault>): ExplicitPlan {
@@ -184,18 +183,18 @@ function withoutKeys(plan: ExplicitPlan, out: ReadonlySet<number>): ExplicitPlan
   return keeping(plan, ({ key }) => !out.has(key));
 }
 
-/** Clients that have operations. The others are not counted, and go with the first of these. */
+/** Lists the clients that have operations. Idle clients disappear when the first of these is removed. */
 function clientsOf(plan: ExplicitPlan): number[] {
   return distinct(plan.operations.map(({ client }) => client)).toSorted((a, b) => a - b);
 }
 
-/** The clients that stay keep their nodes: a client works on the node of its number, modulo nodes. */
+/** The remaining clients keep their nodes. A client's node is its number modulo the node count. */
 function withoutClients(plan: ExplicitPlan, out: ReadonlySet<number>): ExplicitPlan {
   const kept = clientsOf(plan).filter((client) => !out.has(client));
   return placed(plan, plan.nodes, (client) => kept.includes(client));
 }
 
-/** Undefined: one node replicates nothing. */
+/** Returns undefined if fewer than two nodes would remain. */
 function withoutNodes(plan: ExplicitPlan, out: ReadonlySet<NodeName>): ExplicitPlan | undefined {
   const kept = plan.nodes.filter((node) => !out.has(node));
   if (kept.length < 2) return undefined;
@@ -216,7 +215,7 @@ function withoutNodes(plan: ExplicitPlan, out: ReadonlySet<NodeName>): ExplicitP
   };
 }
 
-/** Keeps some clients, and numbers them anew so that each works on the node that `nodeOf` gives. */
+/** Keeps some clients and renumbers them so that each uses the node that `nodeOf` returns. */
 function placed(
   plan: ExplicitPlan,
   nodes: readonly NodeName[],
@@ -238,7 +237,7 @@ function placed(
   return { ...withOperations(plan, operations), nodes, clients: { ...plan.clients, count } };
 }
 
-/** The fault with the new names of the nodes that are left; empty if it struck none of them. */
+/** Renames the nodes in a fault, and drops the fault if none of its nodes remain. */
 function renamed(fault: Fault, names: ReadonlyMap<NodeName, NodeName>): Fault[] {
   const nodes =
     fault.nodes === 'leader' ? fault.nodes : fault.nodes.flatMap((node) => names.get(node) ?? []);

@@ -1,4 +1,4 @@
-/** What `shrinkRun` needs from simulated and from real runs: does a plan fail, and how is the smallest one shown. */
+/** The interface through which the shrinker runs and presents plans, whether simulated or real. */
 import type { Verdict } from '../../checkers/verdict.ts';
 import type { RunFolder } from '../../history/store.ts';
 import type { Attempts } from '../runner/attempts.ts';
@@ -11,17 +11,17 @@ export interface ShrinkResult {
   readonly anomaly: string;
   readonly before: PlanSize;
   readonly after: PlanSize;
-  /** Plans that were run. */
+  /** The number of runs. */
   readonly tries: number;
   readonly reproduction: { readonly failures: number; readonly tries: number };
-  /** For simulated runs: steps (requests, deliveries, timers) of the smallest plan, and how many are enough. */
+  /** For a simulated run, the number of steps (requests, deliveries, timers) before and after step-level shrinking. */
   readonly steps: { readonly before: number; readonly after: number } | null;
   readonly why: string;
   readonly files: Readonly<Record<string, string>>;
   readonly diagram: string;
-  /** For simulated runs: an address that plays the steps. */
+  /** For a simulated run, a playground link that replays the steps. */
   readonly page?: string;
-  /** What else went wrong: files that could not be written, runs that broke. */
+  /** Secondary problems, such as files that could not be written. */
   readonly notes: readonly string[];
 }
 
@@ -31,13 +31,13 @@ export type Shown = Pick<
 >;
 
 export interface Trial {
-  /** Plans that were run so far. */
+  /** The number of runs so far. */
   readonly tries: number;
-  /** The plan that fails as the run did: this one, or one with another seed; undefined: none. */
+  /** Returns the plan, possibly with another seed, if it fails like the original run. */
   attempt(plan: ExplicitPlan): Promise<ExplicitPlan | undefined>;
-  /** A plan to begin with if the recorded operations do not fail again: with those of another run of `plan`. */
+  /** Finds a starting plan from a fresh run of `plan`, for when the recorded operations do not fail again. */
   again?(plan: Plan): Promise<ExplicitPlan | undefined>;
-  /** Writes the files that show the smallest plan. One that cannot be written does not keep back the others. */
+  /** Writes the files that present the smallest plan. One failed write does not prevent the others. */
   show(plan: ExplicitPlan, into: RunFolder, attempts: Attempts): Promise<Shown>;
 }
 

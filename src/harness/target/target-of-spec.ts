@@ -1,4 +1,4 @@
-/** Makes the target of a running cluster again, from how its first process described it. */
+/** Recreates the target of a running cluster from the description that its first process stored. */
 import type { Target } from '../target.ts';
 import { importFile } from '../../base/modules/import-file.ts';
 import { usedAs } from './used-as.ts';
@@ -6,8 +6,8 @@ import { isReplica, type TargetSecret, type TargetSpec } from './target-spec.ts'
 import { loadBuiltInStore } from './built-in-store.ts';
 
 /**
- * Undefined: nobody said how, or the user's file no longer has it. Without the cluster's `secret` it
- * can talk to programs that run, and start none.
+ * Returns undefined if the target cannot be recreated or the user's file no longer exports it. Without the cluster's
+ * `secret`, the target can talk to running nodes but cannot start any.
  */
 export async function targetOfSpec(
   spec: TargetSpec,
@@ -21,13 +21,13 @@ export async function targetOfSpec(
   return loaded.default === undefined ? undefined : usedAs(loaded.default, spec);
 }
 
-/** What people call the target. */
+/** Returns the target's display name. */
 export function nameOfSpec(spec: TargetSpec): string {
   if (isReplica(spec)) return spec.options['protocol'] as string;
   return spec.name;
 }
 
-/** The way of use that somebody chose. */
+/** Returns the mode that was chosen, if any. */
 export function modeOfSpec(spec: TargetSpec): { readonly mode?: string } {
   const { mode } = (isReplica(spec) ? spec.options : spec) as { readonly mode?: string };
   return mode === undefined ? {} : { mode };

@@ -1,4 +1,4 @@
-/** Opens a simulated cluster for one recorded run, like a real one, with logs of its nodes and a trace. */
+/** Opens a simulated cluster for a recorded run, with node logs and a trace like a real one. */
 import { writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Workload } from '../../harness/clients/workload.ts';
@@ -9,13 +9,13 @@ import type { Plan } from '../../harness/plan/plan.ts';
 import { simulatedSystem } from './simulated-system.ts';
 
 export interface SimulatedPlaceOptions {
-  /** Folder for the logs of nodes; it lies in that of the run. */
+  /** The directory for node logs, inside the run's directory. */
   readonly logDir: string;
-  /** True: what replicas and clients do is written to `trace.jsonl`. */
+  /** Whether to write `trace.jsonl`. */
   readonly trace: boolean;
 }
 
-/** Logs and trace are complete once the system has stopped. */
+/** The logs and the trace are complete once the system has stopped. */
 export async function openSimulated(
   plan: Plan,
   workload: Workload,
