@@ -36,7 +36,7 @@ function olderNode(): string | undefined {
 }
 
 const older = olderNode();
-const nodes: [string, string][] = [['the Node of the clone', process.execPath]];
+const nodes: [string, string][] = [['the pinned Node', process.execPath]];
 if (older === undefined) console.warn('skipped: no Node older than 22 on this machine');
 else nodes.push(['an older Node', older]);
 
@@ -45,13 +45,13 @@ const COMMANDS: Readonly<Record<string, string>> = {
   valid: 'async run() { this.exitWith(true); return { valid: true }; }',
   invalid: 'async run() { this.log("invalid"); this.exitWith(false); return { valid: false }; }',
   unknown: 'async run() { this.exitWith("unknown"); return { valid: "unknown" }; }',
-  mendable: 'async run() { throw new UserError("port 7101 is taken.", "Choose another."); }',
+  usererror: 'async run() { throw new UserError("port 7101 is taken.", "Choose another."); }',
   disk: 'async run() { (await import("node:fs")).writeFileSync("/dev/full", "x"); }',
   fault: 'async run() { return undefined.x; }',
   late: 'async run() { setTimeout(() => { throw new TypeError("too late"); }, 10); }',
-  rejection: 'async run() { void Promise.reject(new TypeError("nobody waits")); }',
+  rejection: 'async run() { void Promise.reject(new TypeError("unhandled")); }',
   waits: 'async run() { setInterval(() => {}, 1000); this.log(String(process.pid)); }',
-  judges: `async run() {
+  checks: `async run() {
     const clock = setInterval(() => {}, 1000);
     process.once("SIGINT", () => { clearInterval(clock); this.log("judged"); this.exitWith(false); });
     this.log(String(process.pid));
@@ -112,14 +112,14 @@ describe.each(nodes)('the launcher, run by %s', (_, node) => {
     ['an invalid verdict', ['invalid'], 1],
     ['an invalid verdict as JSON', ['invalid', '--json'], 1],
     ['an unknown verdict', ['unknown'], 2],
-    ['something the user can mend', ['mendable'], 254],
+    ['a user error', ['usererror'], 254],
     ['a full disk', ['disk'], 254],
     ['an unknown flag', ['done', '--flag'], 254],
-    ['an argument too many', ['done', 'argument'], 254],
+    ['an extra argument', ['done', 'argument'], 254],
     ['an unknown command', ['doen'], 254],
-    ['a fault of ours', ['fault'], 255],
+    ['an internal error', ['fault'], 255],
     ['an exception after the command returned', ['late'], 255],
-    ['a rejection that nobody handles', ['rejection'], 255],
+    ['an unhandled rejection', ['rejection'], 255],
   ])('%s', (_row, args, code) => {
     const end = run(...args);
     expect(end.code, end.stderr).toBe(code);
@@ -127,14 +127,14 @@ describe.each(nodes)('the launcher, run by %s', (_, node) => {
   });
 
   test('prints an error message and a hint on stderr', () => {
-    expect(run('mendable').stderr).toBe('Error: port 7101 is taken.\n  Choose another.\n');
+    expect(run('usererror').stderr).toBe('Error: port 7101 is taken.\n  Choose another.\n');
     expect(run('doen').stderr).toMatch(/Did you mean .* done\?/);
     expect(run('done', '--jsn').stderr).toContain('Did you mean --json?');
     expect(run('fault').stderr).toContain('a bug in hermes');
   });
 
   test('prints an error as one JSON document on stdout with --json', () => {
-    const { stdout } = run('mendable', '--json');
+    const { stdout } = run('usererror', '--json');
     expect(JSON.parse(stdout)).toEqual({
       error: { message: 'port 7101 is taken.', hint: 'Choose another.' },
     });
@@ -158,7 +158,7 @@ describe.each(nodes)('the launcher, run by %s', (_, node) => {
   });
 
   test('exits with the verdict if the command checks its history on Ctrl-C', async () => {
-    const [child] = await started(node, 'judges');
+    const [child] = await started(node, 'checks');
     child.kill('SIGINT');
     expect(await codeOf(child)).toBe(1);
   });

@@ -42,7 +42,7 @@ test('a short benchmark reports metrics, writes a page with charts and leaves no
   const file = join(dir, 'one.json');
   writeFileSync(file, stdout);
   const compared = await bench('--compare', file, file).ended;
-  expect(compared.stdout).toContain('one round says nothing of the noise');
+  expect(compared.stdout).toContain('one round gives no estimate of the noise');
   expect(compared.code).toBe(2);
   expect((await bench('--compare', file).ended).code).toBe(254);
 });

@@ -18,7 +18,7 @@ test('serves at the printed URL and exits on Ctrl-C while a browser is connected
   }
   const { url } = JSON.parse(said) as { url: string };
   // The connection stays open.
-  expect(await (await fetch(url)).text()).toContain(`There is no run in ${store} yet`);
+  expect(await (await fetch(url)).text()).toContain(`There are no runs in ${store} yet`);
   child.kill('SIGINT');
   expect(await once(child, 'exit')).toEqual([null, 'SIGINT']);
 });

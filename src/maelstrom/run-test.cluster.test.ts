@@ -184,7 +184,7 @@ test('reports a node that is silent, writes garbage or exits, with its last outp
   };
   const test = (script: string): Promise<TestResult> => run('echo', 'echo', { bin: bad(script) });
   await expect(test('echo no config >&2; exit 3')).rejects.toThrow(
-    /it ended with exit status 3[^]*no config/,
+    /it terminated with exit status 3[^]*no config/,
   );
   const [node, id] = [program('echo'), '{"src":"n0","dest":"nobody","body":{}}'];
   const garbage = await test(`echo 'Hello!'; echo '${id}'; exec '${node}'`);

@@ -75,14 +75,14 @@ test.each<[Partial<BenchFlags>, string]>([
   [{ protocol: 'zab:fast' }, 'zab has no mode "fast"'],
   [{ target: 'postgres' }, 'has no client for "postgres"'],
   [{ protocol: 'abd', rmws: '5' }, 'abd does not support atomic read-modify-writes'],
-  [{ writes: '101' }, '--writes 101'],
+  [{ writes: '101' }, '--writes "101"'],
   [{ writes: '60', rmws: '50' }, 'add up to more than 100 %'],
-  [{ writes: '5,' }, '--writes 5,'],
+  [{ writes: '5,' }, '--writes "5,"'],
   [{ ycsb: 'e' }, 'requires range scans'],
   [{ ycsb: 'g' }, 'Unknown YCSB workload "g"'],
-  [{ 'key-dist': 'zipf:x' }, '--key-dist zipf:x'],
-  [{ rate: 'fast' }, '--rate fast'],
-  [{ time: '0' }, '--time 0'],
+  [{ 'key-dist': 'zipf:x' }, '--key-dist "zipf:x"'],
+  [{ rate: 'fast' }, '--rate "fast"'],
+  [{ time: '0' }, '--time "0"'],
 ])('rejects %j: %s', async (flags, said) => {
   await expect(planOf(flags)).rejects.toThrow(said);
 });
@@ -91,5 +91,7 @@ test('--figures selects the protocols of the paper and rejects flags that it var
   const plan = await figuresPlanOf({ ...usual, quick: true });
   expect(plan.subjects.map(({ name }) => name)).toEqual(['hermes', 'craq', 'zab:local', 'zab']);
   expect(plan.rounds).toBe(3);
-  await expect(figuresPlanOf({ ...usual, writes: '5' })).rejects.toThrow('varies --writes itself');
+  await expect(figuresPlanOf({ ...usual, writes: '5' })).rejects.toThrow(
+    'with --writes, which it varies itself',
+  );
 });

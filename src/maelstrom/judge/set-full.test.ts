@@ -49,7 +49,7 @@ test('reports a node that is missing elements at the end of a valid test', () =>
     'message',
   );
   expect(results['valid?']).toBe(true);
-  expect(remarks).toEqual([expect.stringContaining('n1 lacks 1 at the end')]);
+  expect(remarks).toEqual([expect.stringContaining('n1 is missing 1 at the end')]);
 });
 
 /** A naive reference implementation that compares every element with every read. */

@@ -36,7 +36,7 @@ export interface NodeExit {
 /** Describes how a node exited, with its last lines of output. */
 export function lastWords({ node, how, logged, said }: NodeExit): string {
   const last = [...logged, ...said].slice(-8).map((line) => `\n  ${cut(line, LINE_MAX)}`);
-  return `Node ${node} exited ${how}.${last.length > 0 ? ` Its last output was:${last.join('')}` : ''}`;
+  return `Node ${node} terminated ${how}.${last.length > 0 ? ` Its last output was:${last.join('')}` : ''}`;
 }
 
 export class Nodes {
@@ -133,7 +133,7 @@ export class Nodes {
     const fields = { node_id: name, node_ids: names };
     const process = this.#process(name);
     const gone = process.ended.then(() => {
-      throw new Error(`it exited ${process.how}`);
+      throw new Error(`it terminated ${process.how}`);
     });
     try {
       await Promise.race([

@@ -65,5 +65,5 @@ test('overwrites its own pages but no other files', () => {
   expect(writePages(folder)).toHaveLength(2);
   writePages(folder);
   writeFileSync(join(folder, 'workloads.md'), '# Mine\n');
-  expect(() => writePages(folder)).toThrow(/workloads.md is there already/);
+  expect(() => writePages(folder)).toThrow(/workloads.md already exists/);
 });

@@ -81,6 +81,6 @@ test('fits the terminal table in 80 columns and names the bottleneck', () => {
   const stuck = row('hermes', 5, 5000, { limit: 'generators', failed: 3, error: 'EXPIRED' });
   const text = benchText({ ...about, rows: [stuck, row('zab:local', 5, 123_456)], crashes: [] });
   expect(text).toMatch(/hermes +5,000 +±10 % +2 ms +10 ms +12\.3 +GENERATOR +in memory/);
-  expect(text).toContain('3 requests failed, first: EXPIRED');
+  expect(text).toContain('3 requests failed; first error: EXPIRED');
   for (const line of text.split('\n')) expect(line.length, line).toBeLessThanOrEqual(100);
 });

@@ -69,7 +69,7 @@ test('links the pages of a run to each other, including pages written later', as
   await renewLinks(run);
   const page = await readFile(report, 'utf8');
   expect(await filesOfRun(run)).toEqual(['report.html', 'shrunk/diagram.svg']);
-  expect(page).toContain('<a href="shrunk/diagram.svg">made small</a>');
+  expect(page).toContain('<a href="shrunk/diagram.svg">shrunk run</a>');
   expect(page).toContain('<b aria-current="page">report</b>');
   expect(page).not.toContain('plan.json');
   expect(page).toMatch(/<\/nav><p>\$&<\/p><\/main>$/);

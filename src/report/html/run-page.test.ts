@@ -97,7 +97,7 @@ test('states the verdict and includes every section', () => {
   const page = runPage(input(VALID));
   const names = elements(page);
   expect(page).toContain('valid: 2,000 operations on 10 keys are linearizable');
-  expect(page).toContain('18 of 18 violations planted');
+  expect(page).toContain('18 of 18 violations injected');
   expect(page).toContain('hermes fuzz --seed 7');
   for (const part of ['The run over time', '<h2>Operations', '<h2>Errors', '<h2>Nodes'])
     expect(page).toContain(part);
@@ -156,11 +156,11 @@ test("draws an invalid history's window with a row per process and marks the non
     'op optional open',
   ]);
   expect(bars[2]?.[2]).toContain(
-    'read → &quot;x&quot;, from 5.000 ms to 6.000 ms (1 ms). It cannot be placed',
+    'read → &quot;x&quot;, from 5.000 ms to 6.000 ms (1 ms). It cannot be linearized',
   );
   expect(page.match(/class="node"[^>]*>process \d</g)).toHaveLength(3);
   expect(page).toContain('leaves <code>9</code>');
-  expect(bars[2]?.[2]).toContain('Every order of the others leaves 9');
+  expect(bars[2]?.[2]).toContain('Every order of the other operations leaves 9');
   expect(elements(page).filter((name) => name === 'input')).toHaveLength(1);
   expect(page.match(/data-answered="\d*"/g)).toEqual(
     ['', 0, 2, 4].map((event) => `data-answered="${event}"`),
@@ -250,7 +250,7 @@ test.each([
   const history = { header: { hermes: 1 } as const, events, nemesis: [] };
   const page = runPage(input(INVALID, { history, samples: [] }));
   elements(page);
-  expect(page).toContain('events, by their numbers: the history has no times');
+  expect(page).toContain('event index (the history has no real timestamps)');
   expect(page).toContain('from event 4 to event 6');
   expect(page).not.toMatch(/The run over time|median|0\.000 ms/);
   const timed = runPage(
@@ -263,8 +263,8 @@ test.each([
 test('includes only the symbols that a chart uses in its legend', () => {
   const history = { header: { hermes: 1 } as const, events: stale('4'), nemesis: [] };
   const page = runPage(input(INVALID, { history, samples: [] }));
-  expect(page).toContain('✘ it cannot be placed');
-  expect(page).not.toContain('mismatch: a compare-and-set met');
+  expect(page).toContain('✘ cannot be linearized');
+  expect(page).not.toContain('mismatch: a compare-and-set found');
   expect(page).not.toContain('the node holds a lease');
 });
 
@@ -304,7 +304,7 @@ test('bounds the page size of an invalid history with many processes, operations
   const operations = [14, 16, 20_000];
   const anomalies = [{ type: 'nonlinearizable', key: 3, why: 'stale', operations }];
   const page = runPage(input({ ...INVALID, anomalies }, { history, samples: [] }));
-  expect(page).toContain('has no place');
+  expect(page).toContain('cannot be linearized: every order');
   expect(page.length).toBeLessThan(1e6);
 });
 
@@ -323,6 +323,6 @@ test('marks an anomalous response with a full-height line', () => {
   const wrong = history.events.find(({ type }) => type === 'invoke')!;
   const anomaly = { type: 'nonlinearizable', key: wrong.key, operations: [wrong.index], why: '' };
   const verdict = { ...VALID, valid: false, anomalies: [anomaly] } as VerdictDocument;
-  expect(runPage(input(verdict))).toMatch(/<line class="wrong" [^>]*><title>[^<]*impossible, at/);
+  expect(runPage(input(verdict))).toMatch(/<line class="wrong" [^>]*><title>[^<]*anomalous, at/);
   expect(runPage(input(VALID))).not.toContain('<line class="wrong"');
 });

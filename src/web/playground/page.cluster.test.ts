@@ -29,7 +29,7 @@ async function judged(name: string, buffer: Buffer, flags = ''): Promise<string>
   await page.getByLabel('Flags').fill(flags);
   await page.locator('input[type=file]').setInputFiles({ name, mimeType: 'text/plain', buffer });
   const report = page.frameLocator('iframe.report');
-  await page.getByText('Judged and drawn').waitFor();
+  await page.getByText('Checked and rendered').waitFor();
   return report.locator('main').innerText();
 }
 
@@ -58,14 +58,14 @@ test('stops eleven scenes at the step of the violation', async () => {
   const stops: Record<string, number> = {};
   for (const { about } of [...STORIES, ...FINDING_STORIES]) {
     await page.getByRole('button', { name: about, exact: true }).click();
-    await page.getByText(/A client got a wrong answer|Here it goes wrong/).waitFor();
+    await page.getByText(/A client observed a violation|The violation occurs here/).waitFor();
     stops[about] = Number(await page.getByRole('slider', { name: 'Step' }).inputValue());
   }
   expect(stops).toEqual({
-    'Answered too early': 8,
-    'No real majority': 7,
-    'Reads that may be old': 11,
-    'A chain read too soon': 26,
+    'Acknowledged too early': 8,
+    'Quorum too small': 7,
+    'Stale reads': 11,
+    'Dirty read in a chain': 26,
     F1: 12,
     F2: 12,
     F3: 15,

@@ -88,7 +88,7 @@ test('lists all runs, newest first, and filters by text and verdict', async () =
   ]);
   expect(listed((await ask('/?q=seed+1+RMW')).text)).toEqual(['rmw/20261201T120000Z-1']);
   expect(listed((await ask('/?verdict=invalid')).text)).toEqual(['rmw/20261202T120000Z-2']);
-  expect((await ask('/?q=nothing')).text).toContain('No run fits');
+  expect((await ask('/?q=nothing')).text).toContain('No runs match');
   // The page references no other site.
   expect(text).not.toMatch(/(?:src|href|action)="(?:https?:)?\/\//);
 });
@@ -248,7 +248,7 @@ test('exports a run that another store can import once', async () => {
   expect(await unpackRuns(file, other)).toEqual([join(other, 'rmw/20261202T120000Z-2')]);
   expect(await new StoredRuns(other).all()).toMatchObject([{ seed: 2, valid: false, ops: 6 }]);
   expect(await readdir(join(other, 'rmw/20261202T120000Z-2'))).not.toContain('link');
-  await expect(unpackRuns(file, other)).rejects.toThrow('is there already');
+  await expect(unpackRuns(file, other)).rejects.toThrow('already exists');
   await expect(unpackRuns(join(dir, 'secret.txt'), other)).rejects.toThrow('secret.txt');
   expect(await readdir(other)).toEqual(['rmw']);
 });
@@ -272,7 +272,7 @@ test('reads a thousand runs once and rereads only those that changed', SLOW, asy
 
 test('fails if the requested port is in use, and otherwise finds the next free port', async () => {
   const served = { store, checkerPage: async () => '', onError: () => undefined };
-  await expect(listen(served, port)).rejects.toThrow(`port ${port} is taken`);
+  await expect(listen(served, port)).rejects.toThrow(`Port ${port} is in use`);
   const [a, b] = [await listen(served, undefined), await listen(served, undefined)];
   expect(a.url).not.toBe(b.url);
   a.server.close();
@@ -295,7 +295,7 @@ test('is read-only when it listens on the network', async () => {
       body: new URLSearchParams({ run: 'rmw/20261201T120000Z-1' }),
     });
     expect(removal.status).toBe(400);
-    expect(await removal.text()).toContain('only where nobody else can ask');
+    expect(await removal.text()).toContain('reachable from the network');
   } finally {
     open.server.close();
   }

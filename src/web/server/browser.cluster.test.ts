@@ -75,7 +75,7 @@ function click(role: 'button' | 'link', name: string | RegExp, on = page): Promi
 }
 
 async function choose(...ids: string[]): Promise<void> {
-  for (const id of ids) await page.getByLabel(`choose ${id}`, { exact: true }).check();
+  for (const id of ids) await page.getByLabel(`select ${id}`, { exact: true }).check();
 }
 
 function expectRows(rows: number, on = page): Promise<void> {
@@ -146,7 +146,7 @@ test('a report opens in its sandbox, where its buttons and links work', async ()
 
 test("a run's page opens its files and downloads the report and the archive", async () => {
   await page.goto('/?q=abd');
-  await click('link', `folder of ${valid},`);
+  await click('link', `files of ${valid},`);
   const save = async (name: string): Promise<string> => {
     const [download] = await Promise.all([page.waitForEvent('download'), click('link', name)]);
     return download.path();
@@ -169,7 +169,7 @@ test('"Remove" asks for confirmation, both from the list and from a run\'s page'
   const stored = (): boolean[] => ids.map((id) => existsSync(join(store, id)));
   await page.goto(`/runs/${ids[0]}/`);
   await click('link', 'Remove…');
-  await click('link', 'Keep them');
+  await click('link', 'Cancel');
   await page.waitForURL('/');
   expect(stored()).toEqual([true, true, true]);
   await page.goto('/?q=z-200');
@@ -187,7 +187,7 @@ test('"Remove" asks for confirmation, both from the list and from a run\'s page'
 
 test('the linked checker page checks a history', async () => {
   await page.goto('/?q=abd');
-  await click('link', 'check a history by hand');
+  await click('link', 'check a history in the browser');
   await page.locator('input[type=file]').setInputFiles(join(store, invalid, 'history.jsonl'));
   await page.frameLocator('iframe.report').getByText('invalid: key').first().waitFor();
   expect(page.url()).toContain('/page');
