@@ -22,12 +22,12 @@ export default class MaelstromAnalyzeCommand extends HermesCommand {
   async run(): Promise<object> {
     const { args, flags } = await this.parse(MaelstromAnalyzeCommand);
     const maelstrom = await import('../../src/maelstrom/command.ts');
-    const { writePictures } = await import('../../src/report/maelstrom/test-files.ts');
+    const { writeReports } = await import('../../src/cli/maelstrom/write-reports.ts');
     const folder = maelstrom.findTest(args.test ?? flags.test ?? '-1', flags.store);
     const stored = maelstrom.readTest(folder);
     const judged = await maelstrom.analyze(stored);
     maelstrom.writeResults(folder, judged);
-    await writePictures(folder, stored.test, judged);
+    await writeReports(folder, stored.test, judged);
     this.log(await maelstrom.endText(judged, { folder }));
     this.log(maelstrom.closingLine(judged.valid));
     this.exitWith(judged.valid);

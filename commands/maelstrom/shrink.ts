@@ -50,8 +50,8 @@ export default class MaelstromShrinkCommand extends HermesCommand {
     }
     const { before, smallest, shows } = shrunk;
     const { folder, plan } = smallest;
-    const { writePictures } = await import('../../src/report/maelstrom/test-files.ts');
-    await writePictures(folder, stored.test, smallest);
+    const { writeReports } = await import('../../src/cli/maelstrom/write-reports.ts');
+    await writeReports(folder, stored.test, smallest);
     this.log(await maelstrom.endText(smallest, { folder }));
     this.log(`From  ${maelstrom.sizeText(before)}\nto    ${maelstrom.sizeText(plan)}`);
     this.log(`Reproduced in ${shows.failures} of ${shows.runs} runs.`);

@@ -6,8 +6,8 @@ import { Network } from './network/network.ts';
 import { seededServices } from './network/services.ts';
 import { type NodeExit, Nodes, lastWords } from './nodes/nodes.ts';
 import { isOfClient, shown } from '../harness/wire/node-protocol/message.ts';
+import { GrowingFile } from './store/growing-file.ts';
 import { operationText } from './store/history-text.ts';
-import { TestLog } from './store/test-log.ts';
 import type { TestOptions } from './test-options.ts';
 
 export interface LogOptions {
@@ -149,5 +149,30 @@ export class TestBed {
   #say(thread: string, speaker: string, line: string): void {
     this.#log.add(thread, speaker, line);
     this.#o.note(`[${thread}] ${line}`);
+  }
+}
+
+/** Writes `jepsen.log` in Jepsen's format, with a timestamp, thread and logger on each line. */
+class TestLog {
+  readonly #file: GrowingFile;
+  readonly #isJson: boolean;
+
+  /** Writes JSON Lines instead of text if `isJson` is set. */
+  constructor(path: string, isJson: boolean) {
+    this.#file = new GrowingFile(path);
+    this.#isJson = isJson;
+  }
+
+  add(thread: string, logger: string, message: string, level: 'INFO' | 'WARN' = 'INFO'): void {
+    const at = new Date().toISOString();
+    this.#file.add(
+      this.#isJson
+        ? `${JSON.stringify({ timestamp: at, level, thread, logger, message })}\n`
+        : `${at.slice(0, 10)} ${at.slice(11, 23).replace('.', ',')}{GMT}\t${level}\t[${thread}] ${logger}: ${message}\n`,
+    );
+  }
+
+  close(): void {
+    this.#file.close();
   }
 }

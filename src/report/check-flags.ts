@@ -9,7 +9,7 @@ import { MODEL_NAMES, isModelName } from '../checkers/models/models.ts';
 import type { KeyAssumption } from '../checkers/elle/version-order.ts';
 import type { Algorithm } from '../checkers/linearizability/judge-key.ts';
 import { patternsOf } from '../checkers/analyze/log-patterns.ts';
-import { isPath } from '../base/modules/user-module.ts';
+import { isPath } from '../checkers/analyze/user-modules.ts';
 import { isValue } from '../history/history-parser.ts';
 import type { Initials } from '../history/initial-writes.ts';
 import { TXN_KINDS } from '../history/columnar/txns.ts';

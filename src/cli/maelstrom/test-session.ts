@@ -5,7 +5,7 @@
 import { type LiveLine, QUIET_MS, liveLine, runTest } from '../../maelstrom/command.ts';
 import type { TestResult } from '../../maelstrom/run-test.ts';
 import type { TestOptions } from '../../maelstrom/test-options.ts';
-import { writePictures } from '../../report/maelstrom/test-files.ts';
+import { writeReports } from './write-reports.ts';
 import { listenToSignals } from '../fuzz/signals.ts';
 import type { Parsed } from '../oclif.ts';
 import type { TEST_FLAGS } from './test-flags.ts';
@@ -44,7 +44,7 @@ export async function testSession<T>(
         );
         line.close();
         // A failure to draw the charts does not affect the verdict.
-        await writePictures(result.folder, test, result).catch((error: Error) =>
+        await writeReports(result.folder, test, result).catch((error: Error) =>
           line.note(`Cannot write the test's charts: ${error.message}`),
         );
         return result;

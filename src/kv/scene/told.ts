@@ -47,6 +47,10 @@ export class ToldStage implements Played {
   #take(frames: Frames, event: ShownEvent): void {
     frames.take(event);
     const { node } = event;
+    if (event.type === 'fault')
+      for (const [from, to] of event.links ?? [])
+        for (const link of [`${from} ${to}`, `${to} ${from}`])
+          frames.cuts[event.begins ? 'add' : 'delete'](link);
     if (event.type === 'crash') frames.holds(node, undefined);
     else if (event.type === 'restart') this.#lines.delete(node);
     else if (event.type === 'state') {

@@ -6,10 +6,9 @@ import { within } from '../../base/within.ts';
 import type { TestEvent } from '../history.ts';
 import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
 import { shown } from '../../harness/wire/node-protocol/message.ts';
-import { keyword } from '../store/edn-text.ts';
+import { fromJson, keyword } from '../store/edn-text.ts';
 import { type Entries, type LogStep, pollsOf } from '../workloads/log-steps.ts';
 import type { Judgement, Problem } from '../workloads/workload.ts';
-import { consumeCounts } from './consume-counts.ts';
 import { lagsOf, worstOf } from './realtime-lag.ts';
 
 /** The anomaly types in reporting order, most severe first. */
@@ -297,4 +296,30 @@ function sendOf({
   if (type !== 'ok') return { key, offset: undefined, message: said };
   const [offset, message] = said as readonly [number, unknown];
   return { key, offset, message };
+}
+
+/**
+ * Returns Jepsen's consume counts: the distribution of deliveries per process and message, and the duplicates by key.
+ * The final reads start at the first offset, but as new processes.
+ */
+function consumeCounts(history: readonly TestEvent[]): object {
+  const counts = new Map<string, { key: string; message: unknown; count: number }>();
+  for (const event of history)
+    if (event.type === 'ok')
+      for (const [key, entries] of pollsOf(event))
+        for (const [, message] of entries) {
+          const id = `${event.process} ${jsonKey([key, message])}`;
+          within(counts, id, () => ({ key, message, count: 0 })).count++;
+        }
+  const distribution = new Map<number, number>();
+  const duplicates = new Map<string, Map<unknown, number>>();
+  for (const { key, message, count } of counts.values()) {
+    distribution.set(count, (distribution.get(count) ?? 0) + 1);
+    if (count > 1)
+      within(duplicates, key, () => new Map<unknown, number>()).set(fromJson(message), count);
+  }
+  return {
+    distribution: new Map([...distribution].toSorted(([a], [b]) => a - b)),
+    'dup-counts': duplicates,
+  };
 }

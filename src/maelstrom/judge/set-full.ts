@@ -3,6 +3,7 @@
  * acknowledged or a read returns it. It is stable if the last read to include it began after every read that omits it,
  * and lost if it is known and the reverse holds. The final read that began last therefore decides.
  */
+import { quantile } from '../../base/quantile.ts';
 import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
 import { shown } from '../../harness/wire/node-protocol/message.ts';
 import type { TestEvent } from '../history.ts';
@@ -124,9 +125,7 @@ function byValue(a: unknown, b: unknown): number {
 /** Returns the latency at each quantile in `POINTS`, using Jepsen's rank rule. */
 function quantiles(latencies: readonly number[]): Map<number, number> {
   const sorted = latencies.toSorted((a, b) => a - b);
-  const at = (point: number): number =>
-    Math.min(sorted.length - 1, Math.floor(sorted.length * point));
-  return new Map(POINTS.map((point) => [point, sorted[at(point)] as number]));
+  return new Map(POINTS.map((point) => [point, quantile(sorted, point) as number]));
 }
 
 function describe({ element, fate, latency }: Result): object {

@@ -4,7 +4,6 @@ import { cut } from '../../base/cut.ts';
 import { xmlText } from '../../base/xml-text.ts';
 import { LANE, LETTER, RIGHT, TOTAL_HEIGHT, WIDTH, classOf, round, timeScale } from './frame.ts';
 import type { Frame } from './frame.ts';
-import { lanesOf } from './lanes.ts';
 import type { FaultSpan, RunSeries } from './run-series.ts';
 
 /** A fault with its position in the chart. */
@@ -74,4 +73,21 @@ export function faultBar(
     `<text class="name" x="${round(at)}" y="${y + 10}">${xmlText(shown(text))}</text>`,
     `<rect class="bar ${classOf(kind)}${missed ? ' missed' : ''}" x="${round(fromX)}" y="${y + 13}" width="${round(toX - fromX)}" height="4" rx="1"/></g>`,
   ];
+}
+
+/** A range on a chart's time axis, in SVG units. */
+interface Extent {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** Assigns each item to the first free lane, numbered from 0. The items must be sorted by `from`. */
+export function lanesOf(items: readonly Extent[], gap: number): number[] {
+  const ends: number[] = [];
+  return items.map(({ from, to }) => {
+    const free = ends.findIndex((end) => end + gap <= from);
+    const lane = free < 0 ? ends.length : free;
+    ends[lane] = to;
+    return lane;
+  });
 }

@@ -1,8 +1,10 @@
 /** Draws the plots of a run over time: total and per-node throughput, view changes and the time axis. */
 import { xmlText } from '../../base/xml-text.ts';
 import { roundUp, short, ticks } from './axis.ts';
+import { faultBands, faultBar, faultBars } from './fault-bars.ts';
 import {
   type Frame,
+  LANE,
   LEFT,
   LETTER,
   PLOT,
@@ -11,11 +13,46 @@ import {
   TOTAL_HEIGHT,
   WIDTH,
   round,
+  timeScale,
   timeUnit,
 } from './frame.ts';
+import type { RunSeries } from './run-series.ts';
+
+/** An additional plot between the faults and the node rows. */
+export interface Inset {
+  readonly height: number;
+  draw(frame: Frame, top: number): string[];
+}
+
+/** Lays out and draws the time chart that `throughput.svg` and the HTML report share, starting at `top`. */
+export function timeChart(
+  series: RunSeries,
+  top: number,
+  inset?: Inset,
+): { readonly frame: Frame; readonly height: number; readonly elements: readonly string[] } {
+  const bars = faultBars(series);
+  const lanes = Math.max(0, ...bars.map(({ lane }) => lane + 1));
+  const lanesTop = top + TOTAL_HEIGHT + 14;
+  const insetTop = lanesTop + lanes * LANE + 30;
+  const rowsTop =
+    insetTop + (inset === undefined ? 0 : inset.height + (series.nodes.length > 0 ? 34 : 0));
+  const bottom = rowsTop + series.nodes.length * ROW;
+  const frame: Frame = { series, x: timeScale(series), top, lanesTop, rowsTop, bottom };
+  const elements = [
+    ...timeGrid(frame),
+    ...faultBands(bars, top),
+    ...(inset === undefined ? [] : faultBands(bars, insetTop, inset.height)),
+    ...viewMarks(frame),
+    ...totalPlot(frame),
+    ...bars.flatMap((bar) => faultBar(bar, frame)),
+    ...(inset?.draw(frame, insetTop) ?? []),
+    ...nodeRows(frame),
+  ];
+  return { frame, height: bottom + 44, elements };
+}
 
 /** Draws the time axis as vertical grid lines through all plots, with labels below. */
-export function timeGrid({ series, x, top, bottom }: Frame): string[] {
+function timeGrid({ series, x, top, bottom }: Frame): string[] {
   const unit = timeUnit(series);
   return [
     ...ticks(series.endNs / unit.ns, 10).flatMap((s) =>
@@ -42,7 +79,7 @@ export function levelLine(y: number, text: string, right = WIDTH - RIGHT): strin
 }
 
 /** Draws the main plot, the total throughput of all nodes. */
-export function totalPlot(frame: Frame): string[] {
+function totalPlot(frame: Frame): string[] {
   const { series, top } = frame;
   const most = roundUp(Math.max(...series.total));
   const y = (rate: number): number => top + TOTAL_HEIGHT * (1 - rate / most);
@@ -56,7 +93,7 @@ export function totalPlot(frame: Frame): string[] {
 }
 
 /** Draws a row for each node, with its throughput and its outages. */
-export function nodeRows(frame: Frame): string[] {
+function nodeRows(frame: Frame): string[] {
   const { series, rowsTop } = frame;
   if (series.nodes.length === 0) return [];
   const most = roundUp(Math.max(...[...series.byNode.values()].map((row) => Math.max(...row))));
@@ -95,7 +132,7 @@ function outagesIn(node: string, { series, x }: Frame, base: number): string[] {
 }
 
 /** Draws the view changes. A number is omitted if it would overlap another. */
-export function viewMarks({ series, x, top, bottom }: Frame): string[] {
+function viewMarks({ series, x, top, bottom }: Frame): string[] {
   const [, ...changes] = series.views;
   let free = LEFT;
   const marks = changes.flatMap(({ atNs, epoch }) => {

@@ -6,9 +6,8 @@ import { count, duration, plural } from '../../base/figures.ts';
 import type { History } from '../../history/event.ts';
 import type { DrawnRun } from '../../harness/runner/fuzz-run.ts';
 import { xmlText } from '../../base/xml-text.ts';
-import { faultBar, faultBands, faultBars } from './fault-bars.ts';
-import { type Frame, LANE, LEFT, ROW, TOTAL_HEIGHT, WIDTH, timeScale } from './frame.ts';
-import { nodeRows, timeGrid, totalPlot, viewMarks } from './plots.ts';
+import { LEFT, WIDTH } from './frame.ts';
+import { timeChart } from './plots.ts';
 import { type RunSeries, runSeries, type Sample } from './run-series.ts';
 import { STYLE } from './style.ts';
 
@@ -21,7 +20,6 @@ export interface FigureInput {
 }
 
 const TOP = 74;
-const GAP = 26;
 
 /** Returns the contents of a run's `throughput.svg`. */
 export function runFigure({ plan, history, samples }: DrawnRun): string {
@@ -39,20 +37,7 @@ export function runFigure({ plan, history, samples }: DrawnRun): string {
 /** Returns a standalone SVG file. The same run always produces the same bytes. */
 export function throughputFigure(input: FigureInput): string {
   const series = runSeries(input.history, input.samples);
-  const bars = faultBars(series);
-  const lanes = Math.max(0, ...bars.map(({ lane }) => lane + 1));
-  const lanesTop = TOP + TOTAL_HEIGHT + 14;
-  const rowsTop = lanesTop + lanes * LANE + (lanes > 0 ? 14 : 0) + GAP - 14;
-  const bottom = rowsTop + series.nodes.length * ROW;
-  const frame: Frame = {
-    series,
-    x: timeScale(series),
-    top: TOP,
-    lanesTop,
-    rowsTop,
-    bottom,
-  };
-  const height = bottom + 44;
+  const { height, elements } = timeChart(series, TOP);
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${height}" width="${WIDTH}" height="${height}" role="img" aria-labelledby="title summary">`,
     `<title id="title">Throughput under faults</title>`,
@@ -61,12 +46,7 @@ export function throughputFigure(input: FigureInput): string {
     `<rect class="page" width="${WIDTH}" height="${height}"/>`,
     `<text class="head" x="${LEFT}" y="26">Throughput under faults</text>`,
     `<text class="sub" x="${LEFT}" y="44">${xmlText(input.subtitle)}</text>`,
-    ...timeGrid(frame),
-    ...faultBands(bars, frame.top),
-    ...viewMarks(frame),
-    ...totalPlot(frame),
-    ...bars.flatMap((bar) => faultBar(bar, frame)),
-    ...nodeRows(frame),
+    ...elements,
     '</svg>',
     '',
   ].join('\n');

@@ -3,21 +3,8 @@
  * and lease. The page's script adds zooming and panning; without it the chart shows the whole run.
  */
 import { duration } from '../../base/figures.ts';
-import { faultBands, faultBar, faultBars } from '../charts/fault-bars.ts';
-import {
-  type Frame,
-  LANE,
-  LEFT,
-  PLOT,
-  RIGHT,
-  ROW,
-  TOTAL_HEIGHT,
-  WIDTH,
-  round,
-  timeScale,
-  timeUnit,
-} from '../charts/frame.ts';
-import { levelLine, nodeRows, timeGrid, totalPlot, viewMarks } from '../charts/plots.ts';
+import { type Frame, LEFT, PLOT, RIGHT, ROW, WIDTH, round, timeUnit } from '../charts/frame.ts';
+import { levelLine, timeChart } from '../charts/plots.ts';
 import type { RunSeries, Sample } from '../charts/run-series.ts';
 import { xmlText } from '../../base/xml-text.ts';
 import { type Html, trusted } from './html.ts';
@@ -46,26 +33,15 @@ export function axisFigure(
   samples: readonly Sample[],
   impossible: readonly Operation[] = [],
 ): AxisFigure {
-  const bars = faultBars(series);
-  const lanes = Math.max(0, ...bars.map(({ lane }) => lane + 1));
-  const lanesTop = TOP + TOTAL_HEIGHT + 14;
-  const latencyTop = lanesTop + lanes * LANE + 30;
-  const rowsTop = latencyTop + LATENCY_HEIGHT + (series.nodes.length > 0 ? 34 : 0);
-  const bottom = rowsTop + series.nodes.length * ROW;
-  const height = bottom + 44;
-  const frame: Frame = { series, x: timeScale(series), top: TOP, lanesTop, rowsTop, bottom };
   const drawn = latencies(operations, series.endNs, GRID);
+  const { frame, height, elements } = timeChart(series, TOP, {
+    height: LATENCY_HEIGHT,
+    draw: (layout, top) => latencyPlot(drawn, layout, top),
+  });
   const lines = [
-    `<svg class="axis zoomable" viewBox="0 0 ${WIDTH} ${height}" role="img" tabindex="0" aria-label="${xmlText(summaryOf(series))}" data-left="${LEFT}" data-right="${WIDTH - RIGHT}" data-bottom="${bottom}" data-top="${TOP}" data-end="${series.endNs / timeUnit(series).ns}">`,
+    `<svg class="axis zoomable" viewBox="0 0 ${WIDTH} ${height}" role="img" tabindex="0" aria-label="${xmlText(summaryOf(series))}" data-left="${LEFT}" data-right="${WIDTH - RIGHT}" data-bottom="${frame.bottom}" data-top="${TOP}" data-end="${series.endNs / timeUnit(series).ns}">`,
     `<clipPath id="plot"><rect x="${LEFT}" y="0" width="${PLOT}" height="${height}"/></clipPath>`,
-    ...timeGrid(frame),
-    ...faultBands(bars, frame.top),
-    ...faultBands(bars, latencyTop, LATENCY_HEIGHT),
-    ...viewMarks(frame),
-    ...totalPlot(frame),
-    ...bars.flatMap((bar) => faultBar(bar, frame)),
-    ...latencyPlot(drawn, frame, latencyTop),
-    ...nodeRows(frame),
+    ...elements,
     ...series.nodes.flatMap((node, i) => nodeMarks(node, i, samples, frame)),
     ...impossible.flatMap((operation) => wrongMark(operation, frame)),
     '</svg>',

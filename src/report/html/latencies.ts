@@ -2,6 +2,7 @@
  * Aggregates a run's latencies so that the chart's size does not depend on the number of operations. It has one dot for
  * each occupied cell and outcome, and quantiles for each interval.
  */
+import { quantile } from '../../base/quantile.ts';
 import { within } from '../../base/within.ts';
 import { type Operation, type OutcomeName, outcomeName } from './operations.ts';
 
@@ -79,9 +80,4 @@ function bounds(ms: Float64Array): { fromMs: number; toMs: number } {
   const from = Math.max(-3, Math.floor(Math.log10(Number.isFinite(least) ? least : 1)));
   const to = Math.max(from + 1, Math.ceil(Math.log10(Math.max(most, 1e-3))));
   return { fromMs: 10 ** from, toMs: 10 ** to };
-}
-
-/** Null: there are no values. */
-export function quantile(sorted: ArrayLike<number>, q: number): number | null {
-  return sorted[Math.min(sorted.length - 1, Math.floor(q * sorted.length))] ?? null;
 }

@@ -7,7 +7,7 @@ import type { RunSeries, Sample } from '../charts/run-series.ts';
 import { figureTexts, words } from '../property-text.ts';
 import { signOf } from '../verdict-sign.ts';
 import { type Html, type Part, html } from './html.ts';
-import { quantile } from './latencies.ts';
+import { quantile } from '../../base/quantile.ts';
 import { type Operation, outcomeName } from './operations.ts';
 
 /** The maximum number of rows in a table. The rest are only counted. */

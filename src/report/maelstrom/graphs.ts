@@ -2,7 +2,7 @@
 import type { TestEvent } from '../../maelstrom/history.ts';
 import { roundUp } from '../charts/axis.ts';
 import { type Chart, type Series, chartFile } from '../charts/line-chart.ts';
-import { quantile } from '../html/latencies.ts';
+import { quantile } from '../../base/quantile.ts';
 import { overTest } from './faults.ts';
 import { type Operation, operationsOf } from './operations.ts';
 

@@ -41,7 +41,7 @@ async function write(workload: string, history: readonly TestEvent[]): Promise<v
   const traffic = { clients: none, servers: none };
   const judged = judgeTest({ test: options, history, broken: [], traffic });
   writeResults(folder, judged);
-  await writePictures(folder, options, judged);
+  await writePictures(folder, options, judged, '<body></body>');
 }
 
 test("draws a non-linearizable register in its key's directory", async () => {
@@ -109,4 +109,18 @@ test('counts a message that a consumer received twice', async () => {
   );
   expect(read('unseen.svg')).toContain('all keys');
   expect(read('realtime-lag-thread.svg')).toContain('client 1');
+});
+
+test('embeds the first problem in play.html without letting a message close the script element', async () => {
+  const hostile = '</script>$&';
+  const message = { src: 'n0', dest: 'n1', body: { type: 'gossip', text: hostile } };
+  const journal = JSON.stringify({ at: 10, type: 'send', id: 0, message });
+  writeFileSync(join(folder, 'messages.jsonl'), `${journal}\n`);
+  await write('echo', sequential([[0, 'echo', 'a', { ok: 'b' }]]));
+  const [, json = ''] =
+    /^<body><script [^>]*>([^<]*)<\/script><\/body>$/.exec(read('play.html')) ?? [];
+  expect(JSON.parse(json)).toMatchObject({
+    wrong: { why: expect.stringContaining('echoed "b"') },
+    events: [{ type: 'send', text: JSON.stringify(hostile) }],
+  });
 });

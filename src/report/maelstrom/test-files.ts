@@ -10,22 +10,24 @@ import { linearFigure, writeElle } from './evidence-files.ts';
 import { faultsOf } from './faults.ts';
 import { graphs } from './graphs.ts';
 import { logGraphs } from './log-graphs.ts';
-import { playPage } from './play-page.ts';
+import { embedRecording } from './recording.ts';
 import { timelinePage } from './timeline-page.ts';
 
 /** The maximum number of events in the message diagram, as in Maelstrom. */
 const DRAWN = 10_000;
 
+/** Writes all charts and pages. `playground` is the HTML for `play.html`, which is skipped if it is undefined. */
 export async function writePictures(
   folder: string,
   test: TestOptions,
   judged: Judged,
+  playground: string | undefined,
 ): Promise<void> {
   const write = (name: string, text: string): void => writeFileSync(join(folder, name), text);
   const letters = lettersOf(await readJournal(folder));
   const said = letters.filter(({ body }) => body.type !== 'init' && body.type !== 'init_ok');
   write('messages.svg', drawSvg(traceOf(said).slice(0, DRAWN), { rows: DRAWN }));
-  write('play.html', playPage({ test, judged, letters }));
+  if (playground !== undefined) write('play.html', embedRecording(playground, test, judged, said));
   const { history, evidence = [] } = judged;
   const { workload, concurrency: clients } = test;
   write('timeline.html', timelinePage({ title: `${workload}: requests`, history, clients }));

@@ -112,6 +112,30 @@ test('plays the messages of a Maelstrom test', async () => {
   expect(await story()).toContain('n2 receives gossip 7 from n1');
 });
 
+test('plays an embedded Maelstrom test up to its first problem and shows its partitions', async () => {
+  const fault = {
+    at: 5,
+    node: 'n1',
+    type: 'fault',
+    kind: 'partition',
+    begins: true,
+    links: [['n2', 'n1']],
+  };
+  const send = { at: 10, node: 'n1', type: 'send', to: 'n2', id: '0', kind: 'gossip' };
+  const recording = {
+    title: 'broadcast',
+    wrong: { at: 10, why: '7 is lost' },
+    events: [fault, send],
+  };
+  const element = `<script id="recording" type="application/json">${JSON.stringify(recording)}</script>`;
+  await page.goto('about:blank');
+  await page.setContent(
+    readFileSync(`${root}dist/page.html`, 'utf8').replace('<body>', `<body>${element}`),
+  );
+  await page.getByText('7 is lost').waitFor();
+  expect(await page.locator('.link.cut').count()).toBe(1);
+});
+
 test('makes no network requests', () => {
   expect(asked.filter((url) => !/^(file|blob|data|about):/.test(url))).toEqual([]);
 });

@@ -4,7 +4,7 @@ import { CheckView } from './check/check-view.tsx';
 import { unpackScene } from '../../kv/scene/scene-link.ts';
 import { type Given, useGiven } from './given.ts';
 import type { Scene } from '../../kv/scene/scene.ts';
-import { sceneOfFile } from './watch/recorded.ts';
+import { readEmbeddedRecording, sceneOfFile } from './watch/recorded.ts';
 import { WatchView } from './watch/watch-view.tsx';
 
 export function Page() {
@@ -17,7 +17,7 @@ export function Page() {
   const checks = address === 'check';
   const text = useScene(address);
   const [given, setGiven] = useState<Given>();
-  const [story, setStory] = useState<Scene>();
+  const [story, setStory] = useState<Scene | undefined>(readEmbeddedRecording);
   const take = (file: Given): void => {
     void sceneOfFile(file).then((scene) => {
       setStory(scene);

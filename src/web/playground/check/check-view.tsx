@@ -3,7 +3,6 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { count } from '../../../base/figures.ts';
 import type { Given } from '../given.ts';
 import { EXAMPLES } from './examples.ts';
-import { ReportFrame } from './report-frame.tsx';
 import { type Check, type Standing, useCheck } from './use-check.ts';
 
 interface CheckProps {
@@ -166,4 +165,31 @@ function Report({ standing }: { readonly standing: Extract<Standing, { is: 'done
 /** Derives the report's file name as `hermes check` does, such as `mine.check.html` from `mine.jsonl.gz`. */
 function besides(name: string): string {
   return `${name.replace(/(\.(jsonl|json|edn|log|csv|tsv|txt))?(\.gz)?$/, '')}.check.html`;
+}
+
+/** Shows a report in an iframe that grows to fit its content, so that the page scrolls instead of the frame. */
+function ReportFrame({ html }: { readonly html: string }) {
+  const frame = useRef<HTMLIFrameElement>(null);
+  useEffect(() => {
+    const element = frame.current;
+    if (element === null) return undefined;
+    let observer: ResizeObserver | undefined;
+    const fit = (): void => {
+      const root = element.contentDocument?.documentElement;
+      if (root !== undefined) element.style.height = `${root.offsetHeight}px`;
+    };
+    const loaded = (): void => {
+      observer?.disconnect();
+      observer = new ResizeObserver(fit);
+      if (element.contentDocument !== null)
+        observer.observe(element.contentDocument.documentElement);
+      fit();
+    };
+    element.addEventListener('load', loaded);
+    return () => {
+      element.removeEventListener('load', loaded);
+      observer?.disconnect();
+    };
+  }, []);
+  return <iframe ref={frame} class="report" title="Check report" srcdoc={html} />;
 }

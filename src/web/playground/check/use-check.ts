@@ -3,7 +3,6 @@ import { useRef, useState } from 'preact/hooks';
 import { duration } from '../../../base/figures.ts';
 import type { CheckProgress } from '../../../checkers/linearizable.ts';
 import type { Asked, Judged } from './judge-file.ts';
-import { startWorker } from '../worker-source.ts';
 import type { Answer } from './worker.ts';
 
 export type Standing =
@@ -61,4 +60,16 @@ function after(answer: Answer, asked: Asked, began: number): Standing {
     case 'refused':
       return { is: 'refused', asked, message: answer.message, hint: answer.hint };
   }
+}
+
+/** `document.currentScript` is only set while the script first executes. */
+const pageScript =
+  typeof document === 'undefined' ? undefined : (document.currentScript?.textContent ?? '');
+
+/** Starts a worker from the page's own script, so that the file contains the code only once. */
+function startWorker(): Worker {
+  const url = URL.createObjectURL(new Blob([pageScript ?? ''], { type: 'text/javascript' }));
+  const worker = new Worker(url, { name: 'hermes' });
+  URL.revokeObjectURL(url);
+  return worker;
 }

@@ -1,4 +1,4 @@
-/** `checkers/analyze/user-modules.ts` in a browser: a page runs no code but its own. */
+/** The browser substitute for `checkers/analyze/user-modules.ts`. The page cannot load user code. */
 import { UserError } from '../../../base/user-error.ts';
 
 export function isPath(word: string): boolean {

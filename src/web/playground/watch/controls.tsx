@@ -4,7 +4,9 @@ import type { Play } from './use-play.ts';
 export function Controls({ play }: { readonly play: Play }) {
   const { stage, at, playing, speed } = play;
   const wrong = stage.wrong?.frame;
-  const end = Math.max(at, wrong ?? 0, Math.min(stage.frames.length - 1, 40));
+  // A recording has a known length, whereas a simulation keeps growing.
+  const limit = stage.scene.told === undefined ? 40 : Infinity;
+  const end = Math.max(at, wrong ?? 0, Math.min(stage.frames.length - 1, limit));
   return (
     <div class="controls row" role="group" aria-label="Playback">
       <button type="button" aria-label="Back to the beginning" onClick={() => play.seek(0)}>

@@ -19,7 +19,7 @@ export function Intro({ play }: { readonly play: Play }) {
 }
 
 function headOf({ stage: { scene } }: Play): string {
-  if (scene.told?.wrong !== undefined) return 'A bug in a published protocol, step by step';
+  if (scene.told?.wrong !== undefined) return 'A bug, step by step';
   if (scene.told !== undefined) return 'A recorded run, step by step';
   return scene.bugs.length > 0 || scene.mode !== undefined
     ? 'Watch a database violate consistency'

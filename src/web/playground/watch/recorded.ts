@@ -5,7 +5,7 @@ import { parseJson } from '../../../harness/wire/node-protocol/json.ts';
 import type { JournalEvent } from '../../../maelstrom/network/journal.ts';
 import { PROTOCOL_NAMES } from '../../../kv/protocols/protocols.ts';
 import { parseTraceLine } from '../../../kv/trace/parse-trace.ts';
-import { type Scene, toldScene } from '../../../kv/scene/scene.ts';
+import { type Scene, type Told, toldScene } from '../../../kv/scene/scene.ts';
 import type { Given } from '../given.ts';
 
 /** The limits on the bytes read from a file and on the events played. */
@@ -27,6 +27,12 @@ export async function sceneOfFile({ name, file }: Given): Promise<Scene | undefi
   const cut = events.length < shown.length || file.size > MOST_BYTES;
   const title = `${name}${cut ? `, first ${events.length} events` : ''}`;
   return toldScene(PROTOCOL_NAMES[0] as string, [], { title, events });
+}
+
+/** Returns the scene that `hermes maelstrom` embeds in `play.html`, or undefined in the plain playground. */
+export function readEmbeddedRecording(): Scene | undefined {
+  const json = document.querySelector('#recording')?.textContent;
+  return json ? toldScene(PROTOCOL_NAMES[0] as string, [], JSON.parse(json) as Told) : undefined;
 }
 
 const RECORDS: ReadonlySet<string> = new Set(['boot', 'input', 'output']);

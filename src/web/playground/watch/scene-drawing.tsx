@@ -3,7 +3,6 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { cut } from '../../../base/cut.ts';
 import type { NodeName } from '../../../base/operation.ts';
 import type { Flight, Frame, NodeView } from '../../../kv/scene/frames.ts';
-import { logOf } from './log.ts';
 import { type Places, type Point, placeOf, placesOf } from './places.ts';
 import type { Play } from './use-play.ts';
 
@@ -253,4 +252,26 @@ function Log({ view, y }: { readonly view: NodeView; readonly y: number }) {
       )}
     </g>
   );
+}
+
+/** An entry in a node's log, parsed from its status lines. */
+interface LogEntry {
+  readonly index: number;
+  readonly term: string;
+  readonly committed: boolean;
+}
+
+/** The number of most recent entries that are drawn. */
+const MAX_LOG_ENTRIES = 6;
+
+/** Returns the last entries of a node's log, or none if the protocol has no log. */
+function logOf(lines: ReadonlyMap<string, string>): LogEntry[] {
+  const committed = Number(lines.get('committed') ?? 0);
+  const entries = [...lines].flatMap(([name, text]): LogEntry[] => {
+    const index = Number(/^log (\d+)$/.exec(name)?.[1] ?? Number.NaN);
+    return Number.isNaN(index)
+      ? []
+      : [{ index, term: text.split(' ')[0] ?? '', committed: index <= committed }];
+  });
+  return entries.slice(-MAX_LOG_ENTRIES);
 }

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { lanesOf } from './lanes.ts';
+import { lanesOf } from './fault-bars.ts';
 
 test('never overlaps items in a lane and uses the minimum number of lanes', () => {
   const extent = fc.record({ from: fc.nat(500), width: fc.integer({ min: 1, max: 90 }) });

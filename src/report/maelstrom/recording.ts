@@ -1,0 +1,58 @@
+/** Builds `play.html`: the playground page with the messages and faults of one test embedded in it. */
+import { count, plural } from '../../base/figures.ts';
+import type { TraceEvent } from '../../base/trace-event.ts';
+import { type Letter, lettersThatMatter, traceOf } from '../../maelstrom/explain/matter.ts';
+import type { Judged } from '../../maelstrom/store/stored-test.ts';
+import type { TestOptions } from '../../maelstrom/test-options.ts';
+import { type FaultSpan, faultsOf } from './faults.ts';
+
+/** The maximum number of messages on the page. More would make it slow to open. */
+const MAX_MESSAGES = 10_000;
+
+/**
+ * Embeds a test in the playground's HTML. If the test found a problem, the page plays only the messages that are
+ * relevant to the first one and stops at its last response.
+ */
+export function embedRecording(
+  playground: string,
+  test: TestOptions,
+  { problems: [problem], history, valid }: Judged,
+  messages: readonly Letter[],
+): string {
+  const relevant = problem === undefined ? [] : lettersThatMatter(messages, problem, history);
+  const shown = (relevant.length > 0 ? relevant : messages).slice(0, MAX_MESSAGES);
+  const trace = traceOf(shown);
+  const end = trace.at(-1)?.at ?? 0;
+  const faults = faultsOf(history)
+    .flatMap(faultEvents)
+    .filter(({ at }) => at <= end);
+  const subset =
+    shown.length === messages.length
+      ? ''
+      : ` This page shows ${count(shown.length)} of ${count(messages.length)} messages; drop messages.jsonl on it for the others.`;
+  const verdict = valid === 'unknown' ? valid : valid ? 'valid' : 'invalid';
+  const recording = {
+    title: `${test.workload}, ${plural(test.nodes.length, 'node')}, seed ${test.seed}: ${verdict}.${subset}`,
+    wrong: problem && { at: end, why: problem.why },
+    again: 'hermes maelstrom replay',
+    events: [...trace, ...faults].toSorted((a, b) => a.at - b.at),
+  };
+  // Escaping `<` keeps a message from closing the element.
+  const json = JSON.stringify(recording).replaceAll('<', '\\u003c');
+  const element = `<script id="recording" type="application/json">${json}</script>`;
+  return playground.replace('<body>', () => `<body>${element}`);
+}
+
+function faultEvents({ kind, from, to, links, nodes }: FaultSpan): TraceEvent[] {
+  if (kind === 'kill')
+    return nodes.flatMap((node): TraceEvent[] => [
+      { at: from, node, type: 'crash' },
+      { at: to, node, type: 'restart' },
+    ]);
+  // A partition is one event, attributed to the first node that it affects.
+  const affected = kind === 'partition' ? (links[0]?.slice(0, 1) ?? []) : nodes;
+  return affected.flatMap((node): TraceEvent[] => [
+    { at: from, node, type: 'fault', kind, begins: true, links },
+    { at: to, node, type: 'fault', kind, begins: false, links },
+  ]);
+}
