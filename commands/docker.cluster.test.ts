@@ -1,4 +1,4 @@
-/** The commands on containers, end to end: each one a process of its own, as people run them. */
+/** End-to-end tests of the commands with the Docker runtime. Each command runs in its own process. */
 import { afterAll, describe, expect, test } from 'vitest';
 import { downAll } from '../src/cli/cluster/down.ts';
 import { noDocker, onEngine, ownStateFolder } from '../src/harness/cluster/lab.case.ts';
@@ -14,11 +14,11 @@ afterAll(async () => {
   state.remove();
 });
 
-/** With containers as the default runtime. */
+/** Runs hermes with Docker as the default runtime. */
 const hermes = (...words: string[]): Promise<Ended> =>
   start(words, { HERMES_RUNTIME: 'docker', NO_COLOR: '1' }).ended;
 
-/** What a command that must succeed prints as JSON. */
+/** Runs a command that must succeed and returns its JSON output. */
 async function json(...words: string[]): Promise<Record<string, unknown>> {
   const { code, stdout, stderr } = await hermes(...words, '--json');
   expect(code, stderr).toBe(0);
@@ -26,7 +26,7 @@ async function json(...words: string[]): Promise<Record<string, unknown>> {
 }
 
 describe.skipIf(trouble !== undefined)(`commands on containers${why}`, () => {
-  test('a cluster by hand: up, cut, heal, kill, restart, logs, down', async () => {
+  test('supports up, partition, heal, kill, restart, logs and down', async () => {
     const up = await json('cluster', 'up', '--name', 'box');
     expect(up).toMatchObject({ name: 'box', runtime: 'docker' });
     expect((await onEngine(state.root)).toSorted()).toEqual([
@@ -59,7 +59,7 @@ describe.skipIf(trouble !== undefined)(`commands on containers${why}`, () => {
     expect(await onEngine(state.root)).toEqual([]);
   });
 
-  test('a run: recorded, judged, and gone', async () => {
+  test('records and checks a run, then removes its containers', async () => {
     const words = 'fuzz --nodes 3 --ops 400 --nemesis pause --seed 1 --memory 512m'.split(' ');
     const ran = await hermes(...words, '--allow-missing-faults', '--store', store);
     expect(ran.stderr).toMatch(/hermes, 3 nodes, docker/);
@@ -69,14 +69,17 @@ describe.skipIf(trouble !== undefined)(`commands on containers${why}`, () => {
     expect(await onEngine(state.root)).toEqual([]);
   });
 
-  test('what the user can mend ends with 254, one sentence and what to do', async () => {
+  test('exits with 254, a one-sentence error and a hint on a user error', async () => {
     for (const [words, says] of [
       [
         ['fuzz', '--docker-host', 'unix:///nowhere.sock', '--store', store],
-        /no Docker engine answers/,
+        /Docker engine is not responding/,
       ],
-      [['cluster', 'up', '--cpus', 'many'], /--cpus many is no number of cores/],
-      [['cluster', 'up', '--runtime', 'process', '--memory', '1g'], /--memory is about containers/],
+      [['cluster', 'up', '--cpus', 'many'], /Invalid --cpus "many"/],
+      [
+        ['cluster', 'up', '--runtime', 'process', '--memory', '1g'],
+        /--memory applies only to containers/,
+      ],
     ] as const) {
       const { code, stderr } = await hermes(...words);
       expect(stderr).toMatch(says);

@@ -27,12 +27,12 @@ test('examines this machine and leaves nothing behind', async () => {
   expect(existsSync(`${folder}/not`)).toBe(false);
 });
 
-test('keeps a state folder that was there', async () => {
+test('keeps an existing state directory', async () => {
   expect((await doctor(folder)).code).toBe(0);
   expect(existsSync(folder)).toBe(true);
 });
 
-test('a machine that can hold no cluster ends it with 254, and the way out', async () => {
+test('exits with 254 and suggests a fix if the machine cannot run a cluster', async () => {
   writeFileSync(`${folder}/file`, '');
   const { code, stdout } = await doctor(`${folder}/file/state`);
   expect(code).toBe(254);
@@ -40,6 +40,6 @@ test('a machine that can hold no cluster ends it with 254, and the way out', asy
   expect(found.ready).toBe(false);
   const broken = found.findings.filter((finding) => finding.needed && !finding.works);
   expect(broken.map(({ name, mend }) => [name, mend])).toEqual([
-    ['state-folder', 'Set HERMES_STATE to a folder of yours on a local disk.'],
+    ['state-folder', 'Set HERMES_STATE to a directory that you own on a local disk.'],
   ]);
 });

@@ -1,18 +1,17 @@
-/** `hermes doctor`: what this machine can and cannot do, measured, and how to mend it. */
 import { EXIT, HermesCommand } from '../src/cli/hermes-command.ts';
 import { Flags } from '../src/cli/oclif.ts';
 
 export default class DoctorCommand extends HermesCommand {
-  static override summary = 'what this machine can and cannot do, measured, and how to mend it';
+  static override summary = 'check what this machine supports and suggest fixes';
   static override description =
-    'Starts, stops and cuts small things for about half a second and removes them again. Ends with 254 when something is missing that every cluster needs.';
+    'Runs short probes with processes, sockets and namespaces for about half a second, then cleans up. Exits with 254 if a requirement of every cluster is missing.';
   static override examples = [
     '<%= config.bin %> doctor',
     '<%= config.bin %> doctor --json',
     '<%= config.bin %> doctor --hosts m1,m2,m3',
   ];
   static override flags = {
-    hosts: Flags.string({ summary: 'other machines to look at, too, as ssh knows them: m1,m2,m3' }),
+    hosts: Flags.string({ summary: 'also check these SSH hosts, such as m1,m2,m3' }),
   };
 
   async run(): Promise<object> {

@@ -1,4 +1,4 @@
-/** Each system of others that comes with the program is started, asked and judged, where it is installed. */
+/** Starts, exercises and checks each built-in target that is installed on this machine. */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -48,7 +48,7 @@ test.each(there)('%s', async (name, target) => {
 });
 
 test.runIf(there.some(([name]) => name === 'redis') && (await noDocker()) === undefined)(
-  'a system in containers, in an image of its packages',
+  'runs a target in containers, using an image built from its packages',
   async () => {
     const results = await hermes<Results>(
       'fuzz --target redis --runtime docker --nemesis kill:one --ops 100 --time-limit 3 --seed 1',
@@ -60,7 +60,7 @@ test.runIf(there.some(([name]) => name === 'redis') && (await noDocker()) === un
 );
 
 test.runIf(there.some(([name]) => name === 'etcd'))(
-  'a cluster that stays keeps its mode and build, and knows its keys from those of earlier runs',
+  'keeps the mode and build of a running cluster and does not reuse keys from earlier runs',
   async () => {
     const { path } = targets.find(({ name }) => name === 'etcd') as { readonly path: string };
     const up = `cluster up --target etcd --mode serializable --bin ${path}`;
@@ -83,7 +83,7 @@ test.runIf(there.some(([name]) => name === 'etcd'))(
   },
 );
 
-test.each(missing)('%s is not installed, and says how to install it', async (name) => {
+test.each(missing)('prints installation instructions when %s is not installed', async (name) => {
   const said = await hermes<{ error: { hint: string } }>(`fuzz --target ${name}`);
   expect(said.error.hint).toMatch(/^(apt-get install|micromamba create) /);
 });

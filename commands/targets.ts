@@ -1,10 +1,9 @@
-/** `hermes targets`: systems that hermes can test beside its own. */
 import { HermesCommand } from '../src/cli/hermes-command.ts';
 
 export default class TargetsCommand extends HermesCommand {
-  static override summary = 'systems of others that --target tests, and what is installed';
+  static override summary = 'list the systems that --target can test, and which are installed';
   static override description =
-    'For each: the version found here or the line that installs it, the ways to use it (--mode) and what clients can ask of it (--workload).';
+    'For each system, shows the installed version or the command that installs it, its modes (--mode) and the workloads that it supports (--workload).';
   static override examples = [
     '<%= config.bin %> targets',
     '<%= config.bin %> fuzz --target etcd --workload register',

@@ -1,19 +1,19 @@
-# Three replicas in containers, started by hand: a template to copy and change. hermes itself does not use
-# it: "hermes cluster up --runtime docker" starts the same containers and can break them; see README.md.
+# A template for running three replicas in containers manually. hermes itself does not use this file.
+# "hermes cluster up --runtime docker" starts equivalent containers and can inject faults; see README.md.
 #
-#   hermes cluster up --runtime docker && hermes cluster down     makes the image hermes:latest
-#   openssl rand -hex 32 > docker/secret                          by it replicas know each other
+#   hermes cluster up --runtime docker && hermes cluster down     builds the image hermes:latest
+#   openssl rand -hex 32 > docker/secret                          replicas authenticate with this secret
 #   docker compose -f docker/compose.yaml up -d
 #   redis-cli -p 7101 set greeting hello && redis-cli -p 7103 get greeting
 #   docker compose -f docker/compose.yaml down --volumes
 #
-# Replicas keep their data in memory and in each other: stop a minority of them at a time.
+# Replicas keep their data only in memory, so stop at most a minority of them at a time.
 
 services:
   n1:
     image: hermes:latest
     entrypoint: ['/usr/local/bin/node', '/opt/hermes/src/harness/cluster/docker/inside/by-hand.js']
-    # --peers names the others, --bootstrap makes the three of them one cluster at their first start.
+    # --peers lists the other replicas. --bootstrap forms the cluster on the first start.
     command:
       - --id=1
       - --cluster=compose
@@ -24,11 +24,11 @@ services:
       - --secret-file=/run/secrets/hermes
       - --bootstrap
     networks: { replicas: { ipv4_address: 10.219.8.1 } }
-    # Clients of this machine alone: Redis clients give no password.
+    # The port is published only on loopback, because clients are not authenticated.
     ports: ['127.0.0.1:7101:7101']
     volumes: ['n1:/data']
     secrets: [hermes]
-    # Nothing but the right to change its own network, so that you can cut a link:
+    # NET_ADMIN is the only capability. It lets you cut a link:
     #   docker compose exec n1 iptables -A INPUT -s 10.219.8.2 -j DROP
     cap_drop: [ALL]
     cap_add: [NET_ADMIN]

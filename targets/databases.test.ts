@@ -36,7 +36,7 @@ async function mockMongo(respond: (command: string) => Document): Promise<NodeIn
   return nodesAt(address, 'r', mongodb)[0] as NodeInfo;
 }
 
-test('mongodb initiates a replica set only on a node that hermes started', async () => {
+test('initiates a MongoDB replica set only on a node that hermes started', async () => {
   const commands: string[] = [];
   const node = await mockMongo((command) => {
     commands.push(command);
@@ -48,7 +48,7 @@ test('mongodb initiates a replica set only on a node that hermes started', async
   expect(commands).toContain('replSetInitiate');
 });
 
-test('a write concern error overrides the error code of a MongoDB response', async () => {
+test('lets a write concern error override the error code of a MongoDB response', async () => {
   const writeConcernError = { codeName: 'PrimarySteppedDown', errmsg: 'stepped down' };
   const node = await mockMongo((command) =>
     command === 'hello'
@@ -65,7 +65,7 @@ test('a write concern error overrides the error code of a MongoDB response', asy
   );
 });
 
-test('postgres closes its connection to the primary if the standby is down', async () => {
+test('closes the PostgreSQL connection to the primary if the standby is down', async () => {
   const closed = Promise.withResolvers<void>();
   const primary = await listen((socket) => {
     socket.on('data', () => socket.write('Z\0\0\0\x05I')).on('close', () => closed.resolve());
@@ -88,7 +88,10 @@ test.each([
   [mariadb, ['read-committed']],
   [galera, ['local']],
   [mongodb, ['local', 'w1']],
-])('modes that exceed the promises of the vendor have a caveat (%#)', ({ modes = [] }, names) => {
-  const exceeding = modes.filter((mode) => (mode.caveat ?? mode.workloadCaveats) !== undefined);
-  expect(exceeding.map(({ name }) => name)).toEqual(names);
-});
+])(
+  "has a caveat for each mode that exceeds the vendor's guarantees (%#)",
+  ({ modes = [] }, names) => {
+    const exceeding = modes.filter((mode) => (mode.caveat ?? mode.workloadCaveats) !== undefined);
+    expect(exceeding.map(({ name }) => name)).toEqual(names);
+  },
+);

@@ -1,4 +1,7 @@
-/** The client's handling of responses that a healthy etcd does not send, replayed in the formats of several versions. */
+/**
+ * Tests how the client handles responses that a healthy etcd does not send, replayed in the formats of several
+ * versions.
+ */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -41,29 +44,29 @@ test.each([
   ['etcdserver: request timed out', 'info'],
   ['etcdserver: leader changed', 'info'],
   ['etcdserver: mvcc: database space exceeded', 'info'],
-])('a write that gets "%s" is recorded as %s', async (message, type) => {
+])('records a write that gets "%s" as %s', async (message, type) => {
   const invoke = await gateway(() => [503, { code: 14, message }]);
   expect(await invoke(WRITE)).toEqual({ type, error: expect.stringContaining(message) });
 });
 
-test('a server that is not etcd is reported with its HTTP status', async () => {
+test('reports the HTTP status of a server that is not etcd', async () => {
   const invoke = await gateway(() => [404]);
   expect(await invoke(WRITE)).toEqual({ type: 'info', error: 'HTTP status 404 from /v3/kv/put' });
 });
 
-test.each(['error', 'message'])('a repeated compaction is recognised in "%s"', async (field) => {
+test.each(['error', 'message'])('recognises a repeated compaction from "%s"', async (field) => {
   const text = 'etcdserver: mvcc: required revision has been compacted';
   const invoke = await gateway(() => [400, { code: 11, [field]: text }]);
   expect(await invoke({ f: 'compact', key: 0, value: 5 })).toMatchObject({ type: 'ok' });
 });
 
-test.each([200, 503])('an error line ends a watch (status %i)', async (status) => {
+test.each([200, 503])('ends a watch on an error line (status %i)', async (status) => {
   const created = status === 200 ? [{ result: { header: { revision: '4' }, created: true } }] : [];
   const invoke = await gateway(() => [status, ...created, { error: { code: 14, message: 'EOF' } }]);
   expect(await invoke(WATCH)).toEqual({ type: 'fail', error: expect.stringContaining('EOF') });
 });
 
-test('a client whose lease has expired requests a new one', async () => {
+test('requests a new lease after the old one expires', async () => {
   let grants = 0;
   const invoke = await gateway((method) => {
     if (method === 'lease/grant') return [200, { ID: String(++grants) }];
@@ -80,7 +83,7 @@ test.each([
   ['3.6.14', 'ETCD_EXPERIMENTAL_WATCH_PROGRESS_NOTIFY_INTERVAL'],
   ['3.7.0-rc.0', 'ETCD_WATCH_PROGRESS_NOTIFY_INTERVAL'],
   ['3.10.1', 'ETCD_WATCH_PROGRESS_NOTIFY_INTERVAL'],
-])('etcd %s is started with %s', (version, name) => {
+])('starts etcd %s with %s', (version, name) => {
   const [node] = nodesAt('127.0.0.1:1', 'run', etcd);
   const start = { bootstrap: true, founders: ['n1'], ...(version !== undefined && { version }) };
   expect(etcd.program?.(node as NodeInfo, start).env).toEqual({ [name]: '1s' });

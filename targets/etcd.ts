@@ -1,4 +1,4 @@
-/** etcd 3.4 and later, through its JSON gateway. */
+/** The target for etcd 3.4 and later, accessed through its JSON gateway. */
 import type { Mode } from '../src/base/mode.ts';
 import { Definite, type Op, type Value } from '../src/base/operation.ts';
 import { call, encoded, type Json, keyName, runRange, valueOf } from './etcd/client.ts';
@@ -28,7 +28,10 @@ const MODES: readonly Mode[] = [
   },
 ];
 
-/** This is a variable because versions of etcd that lack a setting ignore its variable but reject its flag. */
+/**
+ * This is set through the environment, because etcd versions without the setting ignore an unknown variable but reject
+ * an unknown flag.
+ */
 const PROGRESS_INTERVAL = 'ETCD_EXPERIMENTAL_WATCH_PROGRESS_NOTIFY_INTERVAL';
 
 export default etcd('linearizable');
@@ -111,7 +114,7 @@ async function leader(nodes: readonly NodeInfo[]): Promise<string | undefined> {
   return nodes[leads]?.name;
 }
 
-/** One operation. */
+/** Executes one operation. */
 class Request {
   readonly #node: NodeInfo;
   readonly #serializable: boolean;
@@ -171,7 +174,7 @@ class Request {
     throw new Definite('mismatch', valueOf(responses?.[0]?.response_range ?? {}));
   }
 
-  /** Reads all keys at one revision, and writes if none of them has changed since. */
+  /** Reads all keys at one revision, and then writes only if none of them has changed. */
   async #transact(micros: readonly Micro[]): Promise<Value> {
     const keys = [...new Set(micros.map(([, key]) => key))];
     const reads = keys.map((key) => ({ request_range: this.#range(this.#key(key)) }));

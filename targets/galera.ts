@@ -1,4 +1,4 @@
-/** MariaDB with Galera: every node takes writes, and each commit is certified by all. */
+/** The target for MariaDB with Galera, in which every node accepts writes and certifies every commit. */
 import { awaitReplication } from './shared/await-replication.ts';
 import { withConnection } from './shared/message-client.ts';
 import { MysqlClient } from './mysql/client.ts';
@@ -29,7 +29,7 @@ const MODES = [
   {
     name: 'local',
     promises: ['monotonic-reads', 'read-committed'],
-    about: "reads of the node's own copy, which may be stale; Galera's default",
+    about: "reads are served from the node's own copy and may be stale (Galera's default)",
     caveat:
       'MariaDB documents causality only within a session, whereas hermes also expects monotonic reads ' +
       'after a client reconnects to a restarted node.',
@@ -37,8 +37,8 @@ const MODES = [
 ] as const;
 
 /**
- * After a crash the position in the stream of commits is in the database alone. A node that ends by itself is started
- * again, as service managers do: it gives up where the one that it copies from is cut off.
+ * The restart script. After a crash, the replication position must be recovered from the database. Like a service
+ * manager, the script restarts a server that exits, which happens when its state transfer donor is partitioned away.
  */
 const AGAIN = `while :; do
 at=$(mariadbd "$@" --wsrep-recover --disable-log-error 2>&1 | sed -n 's/.*Recovered position: *//p' | tail -1)

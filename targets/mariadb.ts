@@ -1,4 +1,4 @@
-/** MariaDB: one node by itself. Galera, which joins several, is a target of its own. */
+/** The target for a single MariaDB server. See `galera.ts` for a replicated cluster. */
 import type { NodeInfo, Program, Target } from '../src/harness/target.ts';
 import { MysqlClient } from './mysql/client.ts';
 import { connectMysql, createTable, dropDatabase, peekMysql } from './mysql/database.ts';
@@ -47,7 +47,7 @@ function mariadb(mode: string): Target {
   };
 }
 
-/** The server with these options beside its own. */
+/** Returns the program of a MariaDB server with these additional options. */
 export function serverOf(
   { listen, dataDir }: NodeInfo,
   options: Readonly<Record<string, string | number>> = {},
@@ -64,13 +64,14 @@ export function serverOf(
     ...options,
   };
   const flags = Object.entries(all).map(([flag, value]) => `--${flag}=${value}`);
-  // A thousand writes to the disk, one after another, would take seconds. No fault takes away what the kernel has.
+  // Installation would otherwise take seconds for about a thousand fsync calls. This is safe because no fault discards
+  // the page cache.
   const install = ['mariadb-install-db', '--no-defaults', '--skip-test-db', '--debug-no-sync'];
   return {
     command: 'mariadbd',
     args: ['--no-defaults', '--skip-grant-tables', ...flags],
     before: [[...install, `--datadir=${dataDir}/db`]],
     notAsRoot: true,
-    env: { TMPDIR: dataDir }, // its names there are numbers of processes, which two nodes may share
+    env: { TMPDIR: dataDir }, // Temporary files are named after the pid, which can be the same on two nodes.
   };
 }

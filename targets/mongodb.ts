@@ -1,4 +1,4 @@
-/** MongoDB 5.0 and later: a replica set, which the first node founds. */
+/** The target for a replica set of MongoDB 5.0 or later, which the first node initiates. */
 import { Unavailable, type Value } from '../src/base/operation.ts';
 import { within } from '../src/base/within.ts';
 import { awaitReplication } from './shared/await-replication.ts';
@@ -27,12 +27,12 @@ const MODES = [
   {
     name: 'majority',
     promises: ['session-guarantees', 'snapshot-isolation'],
-    about: "majority reads of the client's own node, in causally consistent sessions",
+    about: "majority reads from the client's own node, in causally consistent sessions",
   },
   {
     name: 'local',
     promises: SINGLE_SERVER,
-    about: "local reads of the primary and majority writes, MongoDB's defaults",
+    about: "local reads from the primary and majority writes (MongoDB's defaults)",
     caveat:
       'MongoDB promises neither linearizability nor snapshot isolation for read concern "local": ' +
       'around a failover, a read may be stale or return a write that is later rolled back.',
@@ -50,9 +50,9 @@ const MODES = [
 const SET = 'hermes';
 /** The database of a cluster that hermes started. */
 const DATABASE = 'hermes';
-/** Further members must not vote. */
+/** MongoDB allows at most this many voting members. */
 const MOST_VOTES = 7;
-/** Of silence, after which another primary is elected, and the old one steps down. */
+/** The replica set's `electionTimeoutMillis`. */
 const SILENCE_MS = 2_000;
 const ASK_WITHIN_MS = 300;
 
@@ -131,7 +131,7 @@ function program({ name, dataDir, places = [] }: NodeInfo): Program {
     dbpath: dataDir,
     bind_ip: host,
     port: ports['client'],
-    // So long a transaction whose client is gone keeps others waiting.
+    // This limits how long the transaction of a disconnected client can block others.
     setParameter: 'transactionLifetimeLimitSeconds=3',
   };
   const args = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`);
@@ -164,7 +164,7 @@ function configOf(places: readonly NodePlace[]): Document {
   return { _id: SET, members, settings };
 }
 
-/** What the members call each other. */
+/** Returns a member's name in the replica set configuration. */
 function nameOf({ host, ports }: NodePlace): string {
   return `${host}:${ports['client']}`;
 }
@@ -213,11 +213,11 @@ async function openPrimary(
   throw new Unavailable('the reported primary does not accept writes');
 }
 
-/** Where clients find the primary that this node knows. */
+/** Returns the client address of the primary that this node reports. */
 function primaryOf({ hello: { primary } }: MongoClient, { places = [] }: NodeInfo): Address {
   if (typeof primary !== 'string') throw new Unavailable('no primary');
   const place = places.find((each) => nameOf(each) === primary);
-  // A set that somebody else began has names of its own, by which all clients must find its members.
+  // In a replica set that hermes did not start, clients must be able to reach members by their configured names.
   const [host = '', port] = primary.split(/:(?=\d+$)/);
   return { host: place?.outside ?? host, port: Number(port) };
 }

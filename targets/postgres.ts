@@ -1,4 +1,4 @@
-/** PostgreSQL: the first node is the primary, all others are standbys that stream from it. */
+/** The target for PostgreSQL. The first node is the primary, and the others are streaming standbys. */
 import { type Op } from '../src/base/operation.ts';
 import { awaitReplication } from './shared/await-replication.ts';
 import { withConnection } from './shared/message-client.ts';
@@ -149,7 +149,7 @@ function program({ name, places = [] }: NodeInfo, synchronous: boolean): Program
   };
 }
 
-/** Where clients find the primary. */
+/** Returns the client address of the primary. */
 function primaryOf({ places = [] }: NodeInfo): { readonly host: string; readonly port: number } {
   const { outside, ports } = places[0] as NodePlace;
   return { host: outside, port: ports['client'] as number };

@@ -1,4 +1,4 @@
-/** The client's handling of error replies, against a server that replays them. */
+/** Tests the client's handling of error replies against a server that replays them. */
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
@@ -41,13 +41,13 @@ async function outcome(op: Op, node: NodeInfo, mode = 'primary'): Promise<Outcom
   );
 }
 
-test('a server that requires a password is reported with its reply', async () => {
+test('reports the reply of a server that requires a password', async () => {
   const node = await server({ PING: '-NOAUTH no password.', ROLE: '-NOAUTH no password' });
   await expect(redis.ready(node, signal)).rejects.toThrow(/^NOAUTH no password$/);
   await expect(redis.connect(node, signal)).rejects.toThrow('NOAUTH no password');
 });
 
-test('a server that is loading is not ready, and its keys are not read as empty lists', async () => {
+test('treats a loading server as not ready, and does not read its keys as empty lists', async () => {
   const node = await server({ PING: LOADING, GET: LOADING, LRANGE: '*0' });
   await expect(redis.ready(node, signal)).rejects.toThrow('LOADING');
   await expect(redis.peek?.(node, 1, signal)).rejects.toThrow('LOADING');
@@ -58,16 +58,19 @@ test.each([
   ['READONLY a replica', 'fail'],
   ['NOREPLICAS too few', 'fail'],
   ['ERR anything else', 'info'],
-])('a write that gets "%s" is recorded as %s', async (error, type) => {
+])('records a write that gets "%s" as %s', async (error, type) => {
   const node = await server({ SET: `-${error}` });
   expect(await outcome(WRITE, node)).toEqual({ type, error: expect.stringContaining(error) });
 });
 
-test.each([':0', LOADING])('a write whose WAIT returns "%s" is indeterminate', async (WAIT) => {
-  expect(await outcome(WRITE, await server({ WAIT }), 'wait')).toMatchObject({ type: 'info' });
-});
+test.each([':0', LOADING])(
+  'treats a write whose WAIT returns "%s" as indeterminate',
+  async (WAIT) => {
+    expect(await outcome(WRITE, await server({ WAIT }), 'wait')).toMatchObject({ type: 'info' });
+  },
+);
 
-test('a compare-and-set whose key changes before EXEC is a mismatch', async () => {
+test('reports a mismatch if the key of a compare-and-set changes before EXEC', async () => {
   const node = await server({ GET: '$1\r\n1', EXEC: '*-1' });
   const cas = { f: 'cas', key: 1, value: [1, 2] };
   expect(await outcome(cas, node)).toEqual({ type: 'fail', error: 'mismatch' });

@@ -1,6 +1,6 @@
 /**
- * Redis with Sentinel. Each node runs a server and a sentinel, and the first node starts as the primary. A client asks
- * the sentinel of its own node for the primary and connects to that server.
+ * The target for Redis with Sentinel. Each node runs a server and a sentinel, and the first node starts as the primary.
+ * A client asks its own node's sentinel for the primary and connects to that server.
  */
 import { createHash } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -112,10 +112,10 @@ function filesOf({ name, places = [] }: NodeInfo): NonNullable<Program['files']>
   const sentinel = [
     ...common('sentinel'),
     `sentinel monitor main ${at(first)} ${Math.floor(places.length / 2) + 1}`,
-    'sentinel down-after-milliseconds main 60000', // until `keepWatch`
+    'sentinel down-after-milliseconds main 60000', // `armSentinel` lowers this after startup.
     'sentinel failover-timeout main 3000',
     `sentinel myid ${idOf(name)}`,
-    // Told at once what they would find out by themselves within 10 s.
+    // Listing the replicas and sentinels saves up to 10 s of discovery.
     ...others.map((place) => `sentinel known-replica main ${at(place)}`),
     ...places
       .filter((place) => place !== own)
@@ -125,8 +125,8 @@ function filesOf({ name, places = [] }: NodeInfo): NonNullable<Program['files']>
 }
 
 /**
- * Lets the node's sentinel count silence from now on. One that began before the primary did tries it again after a
- * second only, and would have it replaced at once.
+ * Lowers the sentinel's failure detection timeout once it has heard from the primary. A sentinel that started before
+ * the primary retries only after a second, and would otherwise trigger a failover immediately.
  */
 async function keepWatch({ name, places = [] }: NodeInfo, signal: AbortSignal): Promise<void> {
   const { outside: host, ports } = places.find((place) => place.name === name) as NodePlace;
@@ -134,7 +134,7 @@ async function keepWatch({ name, places = [] }: NodeInfo, signal: AbortSignal): 
   if (port === undefined) return;
   for (let heard = false; !heard; await pause(20)) {
     const said = await ask({ host, port }, ['SENTINEL', 'MASTER', 'main'], signal);
-    heard = said[said.indexOf('last-ping-sent') + 1] === '0'; // no answer is due
+    heard = said[said.indexOf('last-ping-sent') + 1] === '0'; // No ping is outstanding.
   }
   const silence = ['down-after-milliseconds', String(DOWN_AFTER_MS)];
   await ask({ host, port }, ['SENTINEL', 'SET', 'main', ...silence], signal);
@@ -144,7 +144,10 @@ function idOf(name: string): string {
   return createHash('sha1').update(name).digest('hex');
 }
 
-/** As the node's own sentinel has it; where that is silent, as others have it, or the servers themselves. */
+/**
+ * Finds the primary by asking the node's own sentinel first, then the other sentinels or, without sentinels, the
+ * servers.
+ */
 async function primaryOf(
   { name, places = [] }: NodeInfo,
   sentinels?: readonly string[],
@@ -206,7 +209,7 @@ function keyName(node: NodeInfo, key: number | '*'): string {
   return `${keyPrefix(node)}:${key}`;
 }
 
-/** Sends one command on a connection of its own. Rejects if the reply is an error. */
+/** Sends one command on a new connection. Rejects if the reply is an error. */
 function ask(
   address: Address,
   words: readonly string[],

@@ -1,4 +1,4 @@
-/** Two runs share one real server, as they do with `--address`. */
+/** Tests two runs that share one real server, as they do with `--address`. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';

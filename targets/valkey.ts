@@ -1,4 +1,4 @@
-/** Valkey with Sentinel: all as with Redis, but for the name of its program. */
+/** The target for Valkey with Sentinel, which differs from Redis only in the name of its executable. */
 import { withSentinel } from './redis.ts';
 
 export default withSentinel('valkey');

@@ -1,4 +1,4 @@
-/** ZooKeeper 3.6 and later. Each run has one parent znode, and each register is a child of it. */
+/** The target for ZooKeeper 3.6 and later. Each run has one parent znode, and each register is a child of it. */
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import type { Mode } from '../src/base/mode.ts';
@@ -125,7 +125,7 @@ function program({ name, dataDir, places = [] }: NodeInfo): Program {
   };
 }
 
-/** Takes the first claim, so that a paused server does not delay the result. */
+/** Returns the first server that claims to be the leader, so that a paused server does not delay the result. */
 function leader(nodes: readonly NodeInfo[]): Promise<string | undefined> {
   const claims = nodes.map(async (node) => {
     if (/Mode: (leader|standalone)/.test(await srvr(node))) return node.name;

@@ -1,19 +1,18 @@
 /**
- * Lists: append an element, read the whole list. Elements are unique: 1, 2, 3, … At the replicas they have
- * one width, so that a reply in bytes gives the element's position, and a read shows the order of all
- * appends before it.
+ * Appends unique elements to lists and reads whole lists. The replicas store elements at a fixed width, so a length in
+ * bytes gives an element's position. A read reveals the order of all earlier appends.
  */
 import type { Workload } from '../src/harness/clients/workload.ts';
 import { drawWeighted } from './unique-values.ts';
 
-/** Digits: enough for ninety million elements. */
+/** The number of digits per element, which is enough for ninety million elements. */
 const WIDTH = 8;
-/** Before the first element of plans that do not ask for short values. */
+/** The offset of the elements in plans without `shortValues`. */
 const LONG = 10_000_000;
 
 interface State {
   readonly mix: Readonly<Record<string, number>>;
-  /** The last element. */
+  /** The most recently appended element. */
   appended: number;
 }
 

@@ -1,8 +1,8 @@
-/** Counters that go up and down: an addition of a number from -5 to 5, but 0, answers with the sum; a read shows it. */
+/** Adds non-zero amounts from -5 to 5 to counters and reads them. An addition returns the new sum. */
 import type { Workload } from '../src/harness/clients/workload.ts';
 import { drawWeighted } from './unique-values.ts';
 
-/** The largest step, either way. */
+/** The largest absolute amount of an addition. */
 const STEP_MAX = 5;
 
 interface State {

@@ -1,7 +1,6 @@
 /**
- * Transactions on lists, judged by the anomalies of Elle: append an element, read the whole list. On a
- * system without transactions each has one micro-operation and is recorded as what it is, an append or a
- * read of a key.
+ * Transactions that append to and read lists, checked for anomalies with Elle. On a system without transactions, each
+ * has a single micro-operation and is recorded as a plain append or read.
  */
 import append from './append.ts';
 import type { Workload } from '../src/harness/clients/workload.ts';
@@ -10,7 +9,7 @@ import { transactional } from './transactions.ts';
 const workload: Workload = transactional({
   ...append,
   name: 'list-append',
-  about: 'appends and reads of lists, judged as transactions (Elle)',
+  about: 'appends and reads of lists, checked as transactions (Elle)',
   checks: ['elle'],
   model: 'list-append',
 });

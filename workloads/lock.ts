@@ -1,6 +1,6 @@
 /**
- * Locks without fencing, as a service hands them out: who was given one believes in it until he lets go. Each
- * key is a lock; no two clients may hold it at a time.
+ * Tests a lock service without fencing tokens. A client assumes that it holds a lock until it releases it. Each key is
+ * a lock, and no two clients may hold it at once.
  */
 import type { HistoryEvent } from '../src/history/event.ts';
 import type { Workload } from '../src/harness/clients/workload.ts';
@@ -10,7 +10,7 @@ type Held = Record<string, number>;
 
 const lock: Workload<Held> = {
   name: 'lock',
-  about: 'locks without fencing, held for seconds: never by two at a time',
+  about: 'locks without fencing, held for seconds; checks mutual exclusion',
   needs: ['acquire', 'release'],
   checks: ['linearizable', 'stats'],
   model: 'mutex',
@@ -21,7 +21,7 @@ const lock: Workload<Held> = {
     const own = held[process];
     if (own === undefined)
       return random.chance(1, 10) ? { f: 'acquire', key, value: null } : 'wait';
-    // Asked every 10 ms: kept for 20 s on average, longer than any lease that nobody keeps alive.
+    // This runs every 10 ms, so a lock is held for 20 s on average, which outlasts any lease that is not renewed.
     return random.chance(1, 2000) ? { f: 'release', key: own, value: null } : 'wait';
   },
 
@@ -31,7 +31,7 @@ const lock: Workload<Held> = {
     if (event.f === 'release') delete held[event.process];
   },
 
-  /** There is nothing to read. */
+  /** Locks have no state to read at the end. */
   final: () => [],
 };
 

@@ -37,7 +37,7 @@ function run(w: Workload, count = 3000, processes = 5): { ops: Op[]; keys: Map<n
 }
 
 test.each([counter, uniqueIds, mutex, session, set].map((w) => [w.name, w as Workload] as const))(
-  '%s asks for nothing that it does not name, and repeats itself',
+  '%s uses only the operations that it declares and is deterministic',
   (_, w) => {
     const { ops } = run(w, 500);
     expect(new Set(ops.map(({ f }) => f))).toEqual(new Set(w.needs));
@@ -45,7 +45,7 @@ test.each([counter, uniqueIds, mutex, session, set].map((w) => [w.name, w as Wor
   },
 );
 
-test('counter: steps of both signs, never 0', () => {
+test('counter: adds amounts of both signs and never 0', () => {
   const steps = run(counter as Workload)
     .ops.filter(({ f }) => f === 'add')
     .map(({ value }) => value);
@@ -54,16 +54,16 @@ test('counter: steps of both signs, never 0', () => {
   ]);
 });
 
-test('unique-ids: additions of one', () => {
+test('unique-ids: always adds one', () => {
   expect(run(uniqueIds as Workload).ops.every(({ f, value }) => f === 'add' && value === 1)).toBe(
     true,
   );
 });
 
-test('session: a client stays with its key about half of the time, and writes no value twice', () => {
+test('session: keeps a client on its key about half of the time and never repeats a value', () => {
   const { ops } = run(session as Workload, 4000, 1);
   const stayed = ops.filter(({ key }, i) => key === ops[i - 1]?.key).length / ops.length;
-  // Half, and a quarter of the others by chance.
+  // Half stay by design, and a quarter of the rest pick the same key at random.
   expect(stayed).toBeCloseTo(0.625, 1);
   const values = ops.filter(({ f }) => f === 'write').map(({ value }) => value);
   expect(new Set(values).size).toBe(values.length);
@@ -75,7 +75,7 @@ describe('mutex', () => {
     .filter(({ f }) => f === 'cas')
     .map(({ value }) => value as readonly [Value, number]);
 
-  test('acquires what is free with a larger token, releases its own, and nothing else', () => {
+  test('acquires free locks with a larger token and releases only its own', () => {
     expect(moves.length).toBeGreaterThan(200);
     for (const [old, next] of moves) {
       if (next < 0) expect(old).toBe(-next);
@@ -84,12 +84,12 @@ describe('mutex', () => {
     expect(moves.some(([old]) => old === null)).toBe(true);
   });
 
-  test('no token is handed out twice', () => {
+  test('never issues a token twice', () => {
     const tokens = moves.map(([, next]) => next).filter((token) => token > 0);
     expect(new Set(tokens).size).toBe(tokens.length);
   });
 
-  test('locks of clients that are gone are taken over: work goes on', () => {
+  test('takes over the locks of crashed clients and keeps making progress', () => {
     const takenOver = moves.filter(([old, next]) => next > 0 && Number(old) > 0);
     expect(takenOver.length).toBeGreaterThan(0);
     expect(moves.slice(-100).some(([, next]) => next > 0)).toBe(true);

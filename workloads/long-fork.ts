@@ -1,10 +1,10 @@
 /**
- * Keys in groups: each is written once, a few at the same time, while others read the whole group. Do two
- * readers see two writes in opposite orders?
+ * Writes each key of a group once, concurrently, while other clients read the whole group. It detects two readers that
+ * observe two writes in opposite orders.
  */
 import type { Workload } from '../src/harness/clients/workload.ts';
 
-/** Keys of a group, written side by side. */
+/** The number of keys in a group. */
 const WIDTH = 8;
 
 interface State {
@@ -15,8 +15,7 @@ interface State {
 
 const longFork: Workload<State> = {
   name: 'long-fork',
-  about:
-    'keys that are written once, and reads of several at once: all see one order of the writes',
+  about: 'single writes and multi-key reads; checks that all readers see the writes in one order',
   needs: ['txn'],
   checks: ['long-fork'],
   mix: {},

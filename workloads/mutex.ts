@@ -1,32 +1,31 @@
 /**
- * Locks with fencing tokens, as clients build them on compare-and-set. Each key is a lock.
+ * Locks with fencing tokens, built on compare-and-set. Each key is a lock.
  *
- * A lock holds the token of its owner, or its negative once it was given back, or nothing yet. To acquire
- * it is to replace nothing (set if absent) or a token that was given back by a fresh, larger one; to
- * release it replaces one's own token, and only that (delete if equal, in a store that cannot), so that
- * a release that arrives late frees nobody else's lock. A lock whose owner never learned what became of
- * it is taken over with a larger token. A client that finds the lock held looks at it again later.
+ * A lock holds its owner's token, the negated token once it is released, or nothing initially. Acquiring replaces
+ * nothing or a released token with a new, larger one. Releasing negates the owner's token only if it is still there, so
+ * a delayed release cannot free another client's lock. A lock whose owner got an indeterminate result is taken over
+ * with a larger token. A client that finds a lock held reads it again later.
  */
 import type { HistoryEvent } from '../src/history/event.ts';
 import type { Value } from '../src/base/operation.ts';
 import type { Workload } from '../src/harness/clients/workload.ts';
 
 interface State {
-  /** The last token that was handed out. */
+  /** The most recently issued token. */
   token: number;
-  /** Tokens whose owners, or would-be owners, will not come back. */
+  /** The tokens of processes that ended with an indeterminate operation and will never release them. */
   readonly orphans: Record<string, true>;
-  /** What each process holds: key and token. */
+  /** The locks that each process holds, as pairs of key and token. */
   readonly held: Record<string, readonly (readonly [key: number, token: number])[]>;
 }
 
 const mutex: Workload<State> = {
   name: 'mutex',
-  about: 'locks with fencing tokens: set if absent, release if it is still one’s own',
+  about: 'locks with fencing tokens, acquired and released by compare-and-set',
   needs: ['read', 'cas'],
   checks: ['linearizable', 'stats'],
   model: 'cas-register',
-  // It does what the locks allow.
+  // The state of the locks determines the operations, so there are no weights.
   mix: {},
 
   init: () => ({ token: 0, orphans: {}, held: {} }),
@@ -34,7 +33,7 @@ const mutex: Workload<State> = {
   next(s, { process, key, seen = null, random }) {
     const own = s.held[process] ?? [];
     const [one] = own;
-    // Work while holding it, then let go.
+    // A client holds the lock for a few operations before releasing it.
     if (one !== undefined && random.chance(2, 3))
       return { f: 'cas', key: one[0], value: [one[1], -one[1]] };
     const free = seen === null || (typeof seen === 'number' && seen < 0) || isOrphan(s, seen);
@@ -58,7 +57,7 @@ function isOrphan({ orphans }: State, seen: Value): boolean {
   return typeof seen === 'number' && orphans[seen] === true;
 }
 
-/** The process ends: what it held, or may have got, is nobody's. */
+/** Marks as orphaned every token that a crashed process holds or may have acquired. */
 function abandon(s: State, event: HistoryEvent, own: readonly (readonly [number, number])[]): void {
   const [, next] = event.value as readonly [Value, number];
   for (const token of [Math.abs(next), ...own.map(([, held]) => held)]) s.orphans[token] = true;

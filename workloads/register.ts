@@ -1,6 +1,6 @@
 /**
- * Blind writes and reads. Every value is written once, so that a read names its write and zones judge
- * every operation.
+ * Reads and blind writes. Every value is written once, so each read identifies its write and the fast zone-based
+ * checker applies.
  */
 import type { Workload } from '../src/harness/clients/workload.ts';
 import { noValues, readOrWrite, type Values } from './unique-values.ts';

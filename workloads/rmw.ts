@@ -1,9 +1,9 @@
 /**
- * The default: reads, blind writes and read-modify-writes on the same keys.
+ * The default workload: reads, blind writes and read-modify-writes on the same keys.
  *
- * Every operation is judged by zones: values are unique, `cas` and `getset` write such values, and
- * `add` is always +1 on counter keys, which see nothing but `add` and `read` (the chain rule). The
- * share of counter keys is the share of `add` among the operations that write.
+ * It is designed for the fast checkers. Values are unique, including those of `cas` and `getset`. `add` is always +1
+ * and goes only to counter keys, which receive nothing but `add` and `read` (the chain rule). The share of counter keys
+ * equals the share of `add` among the updates.
  */
 import type { Workload } from '../src/harness/clients/workload.ts';
 import { drawWeighted, freshValue, noValues, type Values } from './unique-values.ts';
@@ -30,7 +30,10 @@ const rmw: Workload<Values> = {
   },
 };
 
-/** Counter keys are spread evenly: of any stretch of keys, the share of `add` among the writes. */
+/**
+ * Returns whether a key is a counter. Counter keys are spread evenly, in proportion to the share of `add` among the
+ * updates.
+ */
 export function isCounter(key: number, mix: Readonly<Record<string, number>>): boolean {
   const add = mix['add'] ?? 0;
   const others = (mix['write'] ?? 0) + (mix['cas'] ?? 0) + (mix['getset'] ?? 0);

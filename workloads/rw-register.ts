@@ -1,7 +1,6 @@
 /**
- * Transactions on registers, judged by the anomalies of Elle: write a unique value, read one. On a system
- * without transactions each has one micro-operation and is recorded as what it is, a write or a read of a
- * key.
+ * Transactions that write unique values to registers and read them, checked for anomalies with Elle. On a system
+ * without transactions, each has a single micro-operation and is recorded as a plain write or read.
  */
 import register from './register.ts';
 import type { Workload } from '../src/harness/clients/workload.ts';
@@ -10,7 +9,7 @@ import { transactional } from './transactions.ts';
 const workload: Workload = transactional({
   ...register,
   name: 'rw-register',
-  about: 'writes and reads of unique values, judged as transactions (Elle)',
+  about: 'writes and reads of unique values, checked as transactions (Elle)',
   checks: ['elle'],
   model: 'rw-register',
 });

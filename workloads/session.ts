@@ -1,6 +1,6 @@
 /**
- * Sessions: a client often stays with the key that it used last, so that it reads what it wrote, reads
- * again what it read, writes after reading; then it goes on to another key. Values are unique.
+ * Tests session guarantees. A client often stays on its previous key, so that it reads its own writes, repeats reads
+ * and writes after reading. Values are unique.
  */
 import type { Workload } from '../src/harness/clients/workload.ts';
 import { noValues, readOrWrite, type Values } from './unique-values.ts';
@@ -12,7 +12,7 @@ interface State extends Values {
 
 const session: Workload<State> = {
   name: 'session',
-  about: 'clients that read what they wrote and saw; session guarantees and causal consistency',
+  about: 'clients that revisit their keys; checks session guarantees and causal consistency',
   needs: ['read', 'write'],
   checks: ['linearizable', 'session-guarantees', 'stats'],
   model: 'register',

@@ -1,6 +1,6 @@
 /**
- * Sets that only grow: each key is one, an element is added by appending it, and a read shows all of them.
- * Every element is added once, so that each can be followed through all reads.
+ * Grow-only sets. Each key is a set, an append adds an element, and a read returns all elements. Every element is added
+ * once, so it can be traced through all reads.
  */
 import type { Workload } from '../src/harness/clients/workload.ts';
 import append from './append.ts';

@@ -1,4 +1,4 @@
-/** Several operations as the micro-operations of one, where the system has transactions. */
+/** Tests how single operations are grouped into transactions on systems that support them. */
 import { describe, expect, test } from 'vitest';
 import type { Op, Value } from '../src/base/operation.ts';
 import { random } from '../src/base/random.ts';
@@ -22,7 +22,7 @@ describe.each([
     });
     const source = random(3);
     const ops = Array.from({ length: count }, (_, i) => {
-      // Keys retire: after a third of the run there are others.
+      // Simulate key retirement by switching to new keys after each third of the run.
       const key = source.below(3) + 10 * Math.floor((3 * i) / count);
       const at = { process: i % 5, node: 'n1', key, random: source, seen: undefined };
       return { key, op: workload.next(state, at) as Op };
@@ -30,13 +30,13 @@ describe.each([
     return { ops, final: workload.final?.(state) };
   }
 
-  test('without transactions an operation stays what it is, and every key is read at the end', () => {
+  test('keeps single operations without transactions, and reads every key at the end', () => {
     const { ops, final } = run(undefined);
     expect(ops.every(({ op }) => op.f !== 'txn')).toBe(true);
     expect(final).toBeUndefined();
   });
 
-  test('transactions have up to so many micro-operations, on keys in use, each value once', () => {
+  test('limits the length of transactions, uses current keys and never repeats a value', () => {
     const { ops } = run(4);
     const all = ops.map(({ key, op }) => ({ key, micros: op.value as unknown as Micro[] }));
     expect(ops.every(({ op }) => op.f === 'txn')).toBe(true);
@@ -48,14 +48,14 @@ describe.each([
     expect(micros.length - written.length).toBeGreaterThan(100);
     for (const { key, micros: own } of all) {
       expect(own[0]?.[1]).toBe(key);
-      // A key of two turns ago is in use no more.
+      // Keys from two generations ago must no longer be used.
       for (const [, other] of own)
         expect(Math.floor(key / 10) - Math.floor(other / 10)).toBeLessThan(2);
     }
     expect(all.some(({ micros: own }) => new Set(own.map(([, key]) => key)).size > 1)).toBe(true);
   });
 
-  test('at the end every key that was met is read by a transaction', () => {
+  test('finally reads every key that was used in a transaction', () => {
     const { ops, final } = run(2);
     expect(new Set(final?.map(({ key }) => key))).toEqual(new Set(ops.map(({ key }) => key)));
     expect(final?.[0]).toMatchObject({ f: 'txn', value: [['r', expect.any(Number), null]] });

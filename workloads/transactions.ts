@@ -1,23 +1,23 @@
 /**
- * A workload of single operations as one of transactions: where the system has them, several operations,
- * each on a key that is in use, become the micro-operations of one.
+ * Turns a workload of single operations into a transactional one. If the system supports transactions, several
+ * operations on current keys become the micro-operations of one transaction.
  */
 import type { Op, Value } from '../src/base/operation.ts';
 import type { Workload } from '../src/harness/clients/workload.ts';
 
 interface State<S> {
   readonly single: S;
-  /** Micro-operations that a transaction has at most; 0: the system has no transactions. */
+  /** The maximum number of micro-operations in a transaction, or 0 if the system has no transactions. */
   readonly longest: number;
-  /** Keys that were met, in order; the last few of them are in use. */
+  /** The keys seen so far, in order. The last few are still in use. */
   readonly met: number[];
   readonly inUse: number;
 }
 
-/** What single operations are called in transactions (Elle). */
+/** Elle's names for the micro-operations. */
 const MICRO: Readonly<Record<string, string>> = { read: 'r', append: 'append', write: 'w' };
 
-/** Operations other than read, append and write are not allowed in it. */
+/** Wraps a workload, which may use only read, append and write. */
 export function transactional<S>(single: Workload<S>): Workload<State<S>> {
   const { final: _, update: __, ...same } = single;
   return {

@@ -1,7 +1,7 @@
 /**
- * Watches: some clients change keys, and now and then forget the past (compaction); the others follow all changes,
- * each from where it left off. Half of them now and then begin anew, from the first change that is kept or from the
- * next one; the rest stay, so that there are old watches, too.
+ * Tests watches. Some clients change keys and occasionally compact the history, while the others watch all changes,
+ * each resuming where it left off. Half of the watchers occasionally restart from the oldest retained revision or the
+ * next one. The rest never restart, so that long-lived watches are tested too.
  */
 import type { Op, Value } from '../src/base/operation.ts';
 import type { Random } from '../src/base/random.ts';
@@ -14,21 +14,21 @@ type Change = readonly [revision: number, key?: number, value?: Value];
 interface State {
   readonly mix: Readonly<Record<string, number>>;
   written: number;
-  /** The last revision that anybody knows of. */
+  /** The latest revision that any client has seen. */
   last: number;
-  /** It removed a key. */
+  /** Whether the latest revision deleted a key. */
   removed: boolean;
-  /** The first one that may still be there. */
+  /** The oldest revision that may still be retained. */
   kept: number;
-  /** A removal is just being forgotten. */
+  /** Whether a compaction at a deletion is in flight. */
   quiet: boolean;
-  /** Where each watcher goes on. */
+  /** The revision at which each watcher resumes. */
   readonly next: Record<string, number>;
 }
 
 const watch: Workload<State> = {
   name: 'watch',
-  about: 'changes of keys, and clients that watch them: every change once, in order, none left out',
+  about: 'updates and watches; checks that every change is delivered once and in order',
   needs: ['put', 'watch', 'compact'],
   checks: ['watch', 'stats'],
   mix: { put: 30, compact: 1 },
@@ -66,13 +66,13 @@ const watch: Workload<State> = {
     if (f === 'watch') s.next[process] = revision + 1;
   },
 
-  /** On every node somebody follows all changes from the first one on. */
+  /** On every node, a client watches all changes from the oldest retained revision. */
   final: (s) => [{ f: 'watch', key: 0, value: s.kept }],
 };
 
 /**
- * After a removal the past is as likely to be forgotten as something is to change: the latest change is then among
- * what goes.
+ * Decides whether to compact. After a deletion, compaction is as likely as an update, so that the latest change is
+ * often among those compacted.
  */
 function compacts({ mix, last, removed, kept }: State, random: Random): boolean {
   const { put = 0, compact = 0 } = mix;
@@ -80,14 +80,17 @@ function compacts({ mix, last, removed, kept }: State, random: Random): boolean 
   return last > kept && drawWeighted(random, weights, ['put', 'compact']) === 'compact';
 }
 
-/** While a removal is being forgotten nothing else changes: a later change would hide what a crash loses then. */
+/**
+ * Updates pause while a deletion is being compacted, because a later change would mask what a crash at that point
+ * loses.
+ */
 function compact(s: State): Op {
   s.quiet = s.removed;
   s.kept = s.last;
   return { f: 'compact', key: 0, value: s.last };
 }
 
-/** One in eight is a removal, and one in eight of two keys at once. */
+/** Returns an update. One in eight is a deletion, and one in eight writes two keys atomically. */
 function change(s: State, key: number, random: Random): Op {
   const kind = random.below(8);
   const value = (): number => ++s.written;

@@ -28,7 +28,7 @@ function opsOf(workload: Workload, mix = workload.mix, shortValues = true, count
 const share = (ops: readonly Op[], f: string): number =>
   ops.filter((op) => op.f === f).length / ops.length;
 
-/** The value that an operation writes, where it names one. */
+/** Returns the value that an operation writes, if any. */
 function written(op: Op): Value | undefined {
   if (op.f === 'cas') return (op.value as readonly Value[])[1];
   return op.f === 'read' || op.f === 'add' ? undefined : op.value;
@@ -37,11 +37,11 @@ function written(op: Op): Value | undefined {
 describe.each(
   [register, rmw, append, listAppend, rwRegister].map((w) => [w.name, w as Workload] as const),
 )('%s', (_, w) => {
-  test('asks for nothing that it does not name', () => {
+  test('uses only the operations that it declares', () => {
     expect(new Set(opsOf(w).map(({ f }) => f))).toEqual(new Set(w.needs));
   });
 
-  test.each([true, false])('writes no value twice (short: %s)', (short) => {
+  test.each([true, false])('never writes a value twice (short: %s)', (short) => {
     const values = opsOf(w, w.mix, short)
       .map(written)
       .filter((value) => value !== undefined);
@@ -51,19 +51,19 @@ describe.each(
     else expect(values[0]).toBeGreaterThan(1e7);
   });
 
-  test('its state is JSON, and the same seed makes the same operations', () => {
+  test('has JSON state and is deterministic for a seed', () => {
     const state = w.init({ keys: 10, ops: 10, mix: w.mix, valueBytes: 0 });
     expect(JSON.parse(JSON.stringify(state))).toEqual(state);
     expect(opsOf(w)).toEqual(opsOf(w));
   });
 
-  test('the mix is what was asked for', () => {
+  test('follows the requested mix', () => {
     expect(share(opsOf(w), 'read')).toBeCloseTo((w.mix['read'] as number) / 100, 1);
     expect(share(opsOf(w, { ...w.mix, read: 0 }), 'read')).toBe(0);
   });
 });
 
-test('rmw: counter keys see only add +1 and read, other keys never an add', () => {
+test('rmw: sends only add +1 and read to counter keys, and no add to other keys', () => {
   const ops = opsOf(rmw as Workload);
   const counters = ops.filter(({ key }) => isCounter(key, rmw.mix));
   const others = ops.filter(({ key }) => !isCounter(key, rmw.mix));
@@ -72,7 +72,7 @@ test('rmw: counter keys see only add +1 and read, other keys never an add', () =
   expect(others.some(({ f }) => f === 'add')).toBe(false);
 });
 
-test('rmw: the share of counter keys follows the weight of add', () => {
+test('rmw: makes the share of counter keys follow the weight of add', () => {
   const keys = Array.from({ length: 1000 }, (_, key) => key);
   const counters = (mix: Record<string, number>): number =>
     keys.filter((key) => isCounter(key, mix)).length;
@@ -81,14 +81,17 @@ test('rmw: the share of counter keys follows the weight of add', () => {
   expect(counters({ write: 30, add: 10 })).toBe(250);
 });
 
-test.each([true, false])('append: elements have one width at the replicas (short: %s)', (short) => {
-  const { elementBytes = 0, numbered } = append;
-  const wire = { keyPrefix: 'k', valueBytes: 0, elementBytes, numbered };
-  for (const op of opsOf(append as Workload, append.mix, short)) {
-    const command = commandOf(op, wire);
-    if (command.f !== 'append') continue;
-    expect(command.value).toHaveLength(elementBytes);
-    const list = Buffer.concat([command.value, command.value]);
-    expect(decodeValue(list, wire)).toEqual([op.value, op.value]);
-  }
-});
+test.each([true, false])(
+  'append: gives elements a fixed width on the replicas (short: %s)',
+  (short) => {
+    const { elementBytes = 0, numbered } = append;
+    const wire = { keyPrefix: 'k', valueBytes: 0, elementBytes, numbered };
+    for (const op of opsOf(append as Workload, append.mix, short)) {
+      const command = commandOf(op, wire);
+      if (command.f !== 'append') continue;
+      expect(command.value).toHaveLength(elementBytes);
+      const list = Buffer.concat([command.value, command.value]);
+      expect(decodeValue(list, wire)).toEqual([op.value, op.value]);
+    }
+  },
+);

@@ -1,4 +1,4 @@
-/** The commands end to end: each one a process of its own, as people run them. */
+/** End-to-end tests of the cluster commands. Each command runs in its own process. */
 import { utf8Text } from '../../src/base/encodings.ts';
 import { afterAll, afterEach, describe, expect, test } from 'vitest';
 import {
@@ -22,7 +22,7 @@ const start = (...words: string[]) =>
   program(['cluster', ...words], { HERMES_RUNTIME: 'process', NO_COLOR: '1' });
 const hermes = (...words: string[]): Promise<Ended> => start(...words).ended;
 
-/** Runs a command that must succeed; its stdout. */
+/** Runs a command that must succeed and returns its stdout. */
 async function says(...words: string[]): Promise<string> {
   const { code, stdout, stderr } = await hermes(...words);
   expect(stderr.replaceAll(/^cluster .*$\n/gm, '')).toBe('');
@@ -30,7 +30,7 @@ async function says(...words: string[]): Promise<string> {
   return stdout;
 }
 
-/** One request over TCP, as redis-cli would; the reply's text. */
+/** Sends one RESP request over TCP and returns the text of the reply. */
 async function ask(address: string, ...args: string[]): Promise<string> {
   const [host = '', port] = address.split(':');
   const client = await RespClient.open({ host, port: Number(port) }, AbortSignal.timeout(2_000));
@@ -51,7 +51,7 @@ const report = async (name: string): Promise<Report> =>
 const states = async (name: string): Promise<string[]> =>
   (await report(name)).nodes.map((node) => `${node.name} ${node.state}`);
 
-/** Asks again until the answer is the one that is waited for; fails with the last one. */
+/** Polls until `ask` returns the expected value. On timeout, fails with the last value. */
 async function becomes(ask: () => Promise<string>, wanted: string): Promise<void> {
   let said = '';
   for (let i = 0; i < 200 && said !== wanted; i++) {
@@ -61,7 +61,7 @@ async function becomes(ask: () => Promise<string>, wanted: string): Promise<void
   expect(said).toBe(wanted);
 }
 
-/** These nodes, and no others, become the cluster's, and serve. */
+/** Waits until the cluster consists of exactly these nodes and all of them are serving. */
 async function serve(name: string, nodes: readonly string[]): Promise<void> {
   const wanted = nodes.map((node) => `${node} serving`).join(', ');
   await becomes(async () => (await states(name)).join(', '), wanted);
@@ -71,7 +71,7 @@ const trouble = await noNetns();
 const kinds = trouble === undefined ? ['process', 'netns'] : ['process'];
 
 describe.each(kinds)('hermes cluster, %s', (kind) => {
-  test('up, break, heal, down', async () => {
+  test('starts a cluster, injects and heals faults, and stops it', async () => {
     const up = JSON.parse(await says('up', '--runtime', kind, '--name', kind, '--json')) as Report;
     expect(up).toMatchObject({ name: kind, runtime: kind, protocol: 'hermes' });
     const [n1 = '', n2 = '', n3 = ''] = up.nodes.map(({ address }) => address);
@@ -87,34 +87,34 @@ describe.each(kinds)('hermes cluster, %s', (kind) => {
     const cut = await says('partition', 'n1', '/', 'n2', 'n3', '--name', kind);
     expect(cut).toMatch(new RegExp(`end it: .* cluster heal --name ${kind}`));
     expect(await says('status', '--name', kind)).toMatch(/partition links \{n1 \| n2 n3\}/);
-    // In time its lease is over: then it refuses at once.
+    // Once its lease expires, the node rejects requests immediately.
     expect(await ask(n1, 'SET', 'lonely', 'cut')).toMatch(/^-(UNKNOWN|NOTSERVING|EXPIRED)$/);
     await becomes(() => ask(n1, 'GET', 'greeting'), '-NOTSERVING');
-    // The others go on, once a view without it is decided.
+    // The other nodes resume once they have committed a view without n1.
     await becomes(() => ask(n3, 'SET', 'greeting', 'hello'), 'OK');
     expect(await says('heal', '--name', kind)).toMatch(
-      /^#\d+ is over: .*(frames lost|packets dropped)/,
+      /^#\d+ healed: .*(frames lost|packets dropped)/,
     );
-    expect(await says('heal', '--name', kind)).toBe('no fault is on\n');
+    expect(await says('heal', '--name', kind)).toBe('no active faults\n');
 
     await serve(kind, ['n1', 'n2', 'n3']);
     await says('pause', 'n2', '--name', kind);
     expect(await states(kind)).toEqual(['n1 serving', 'n2 paused', 'n3 serving']);
-    expect(await says('resume', 'n2', '--name', kind)).toMatch(/^n2 goes on after \d+\.\d s\n$/);
+    expect(await says('resume', 'n2', '--name', kind)).toMatch(/^n2 resumed after \d+\.\d s\n$/);
     await serve(kind, ['n1', 'n2', 'n3']);
 
     const lost = await says(
       ...['fault', 'messages:repeat', 'n1', '--set', 'percent=100', '--for', '0.2'],
       ...['--name', kind],
     );
-    expect(lost).toMatch(/^#\d+ messages repeat 100 % .*\n#\d+ is over: /);
+    expect(lost).toMatch(/^#\d+ messages repeat 100 % .*\n#\d+ healed: /);
 
     const killed = await says('kill', 'n3', '--name', kind, '--json');
     expect(JSON.parse(killed)).toEqual({ nodes: ['n3'] });
     expect((await states(kind))[2]).toBe('n3 down');
     await becomes(() => ask(n1, 'SET', 'greeting', 'without n3'), 'OK');
     expect(await says('heal', '--name', kind)).toContain('still down: n3');
-    expect(await says('restart', 'n3', '--name', kind)).toMatch(/^n3 runs again, incarnation \d+/);
+    expect(await says('restart', 'n3', '--name', kind)).toMatch(/^n3 restarted, incarnation \d+/);
     await serve(kind, ['n1', 'n2', 'n3']);
     expect(await ask(n3, 'GET', 'greeting')).toBe('without n3');
     expect((await report(kind)).faults).toEqual([]);
@@ -131,7 +131,7 @@ interface Membership extends Report {
 }
 
 describe.each(kinds)('hermes cluster, members, %s', (kind) => {
-  test('join, leave, come back, replace: the view says so, and no data is lost', async () => {
+  test('updates the view and loses no data when nodes join, leave, rejoin or are replaced', async () => {
     const up = JSON.parse(await says('up', '--runtime', kind, '--name', kind, '--json')) as Report;
     const n1 = up.nodes[0]?.address ?? '';
     const members = async (): Promise<Membership> =>
@@ -162,28 +162,28 @@ describe.each(kinds)('hermes cluster, members, %s', (kind) => {
 
     await says('kill', 'n2', '--name', kind);
     const replaced = await run(kind, 'replace', 'n2');
-    expect(replaced).toMatch(/^✔ n5 has taken the place of n2: view \d+ {n1 n3 n4 n5}/);
-    expect(replaced).toContain('2 of 3 are left (n1 n3): all of them have to be up');
+    expect(replaced).toMatch(/^✔ n5 has replaced n2: view \d+ {n1 n3 n4 n5}/);
+    expect(replaced).toContain('2 of 3 voters remain (n1 n3): all of them must be up');
     const n5 = (await report(kind)).nodes.find(({ name }) => name === 'n5');
     expect(await ask(n5?.address ?? '', 'GET', 'k')).toBe('v');
     const refused = await hermes('replace', 'n3', '--name', kind);
     expect(refused.code).toBe(254);
-    expect(refused.stderr).toMatch(/too few to decide on a view ever again.*\n.*restart n3/);
+    expect(refused.stderr).toMatch(/lose quorum permanently.*\n.*restart n3/);
   });
 
-  test('a member fault by hand is seen in the view, and ends with heal', async () => {
+  test('shows a manually injected member fault in the view and reverts it on heal', async () => {
     await says('up', '--runtime', kind, '--name', kind);
     const view = async (): Promise<string[]> =>
       (JSON.parse(await says('status', '--name', kind, '--json')) as Membership).view.members;
     const fault = await run(kind, 'fault', 'member:leave', 'n2', '--json');
     expect(JSON.parse(fault)).toMatchObject({ nodes: ['n2'], bitten: true, counters: { left: 1 } });
     expect(await view()).toEqual(['n1', 'n3']);
-    expect(await run(kind, 'heal')).toContain('1 came back');
+    expect(await run(kind, 'heal')).toContain('1 rejoined');
     expect((await view()).toSorted()).toEqual(['n1', 'n2', 'n3']);
   });
 });
 
-/** Runs a command that must succeed and may show its steps on stderr; its stdout. */
+/** Runs a command that must succeed and returns its stdout. The command may print progress on stderr. */
 async function run(cluster: string, ...words: string[]): Promise<string> {
   const { code, stdout, stderr } = await hermes(...words, '--name', cluster);
   expect({ code, stderr: code === 0 ? '' : stderr }).toEqual({ code: 0, stderr: '' });
@@ -191,29 +191,29 @@ async function run(cluster: string, ...words: string[]): Promise<string> {
 }
 
 describe('hermes cluster', () => {
-  test('says what is wrong and what to do, with 254', async () => {
+  test('exits with 254 and suggests a fix on a usage error', async () => {
     await says('up', '--nodes', '2');
     const wrong: [string[], RegExp][] = [
       [['up'], /a cluster "default" is already running.*\n.*cluster down/],
-      [['up', '--name', '../x'], /cannot be the name of a cluster/],
+      [['up', '--name', '../x'], /Invalid cluster name/],
       [['up', '--name', 'b', '--protocol', 'gossip'], /no protocol "gossip".*\n.*hermes/],
       [['up', '--name', 'b', '--runtime', 'moon'], /no runtime "moon"/],
-      [['up', '--name', 'b', '--time-scale', '-1'], /no positive number/],
+      [['up', '--name', 'b', '--time-scale', '-1'], /expected a positive number/],
       [['status', '--name', 'b'], /no cluster "b".*\n.*Running: default/],
       [['partition', 'n1', '/', 'n9'], /no node n9.*\n.*n1, n2/],
-      [['partition'], /a group without nodes/],
-      [['pause'], /name the nodes/],
+      [['partition'], /a group has no nodes/],
+      [['pause'], /expected at least one node/],
       [['resume', 'n1'], /n1 is not paused/],
-      [['restart', 'n1'], /n1 runs already/],
-      [['fault', 'loss'], /loss cannot be done to this cluster/],
-      [['fault', 'messages:lose', '--set', 'percent'], /not a parameter/],
-      [['heal', '7'], /no fault 7 is on/],
+      [['restart', 'n1'], /n1 is already running/],
+      [['fault', 'loss'], /does not support loss faults/],
+      [['fault', 'messages:lose', '--set', 'percent'], /expected NAME=NUMBER/],
+      [['heal', '7'], /fault 7 is not active/],
       [['logs', 'n4'], /no node n4/],
       [['join', '--node', 'n9'], /no node n9.*\n.*n1, n2.*brand-new/],
-      [['join', '--node', 'n1'], /n1 is a member already/],
+      [['join', '--node', 'n1'], /n1 is already a member/],
       [['leave', 'n9'], /no node n9/],
       [['replace', 'n9'], /no node n9/],
-      [['reset', 'n1'], /nothing is to be mended/],
+      [['reset', 'n1'], /nothing to repair/],
       [['reset'], /it serves 0 keys, and all of them will be lost.*\n.*--yes/],
     ];
     for (const [words, message] of wrong) {
@@ -227,9 +227,9 @@ describe('hermes cluster', () => {
     expect(await says('status')).toContain('no cluster is running');
   });
 
-  test('Ctrl-C while a cluster comes up leaves nothing', async () => {
+  test('cleans up when interrupted during startup', async () => {
     const { child, ended } = start('up', '--nodes', '5');
-    // The tool, the holder, its guardian, and a first replica.
+    // The four processes are the CLI, the supervisor, its watchdog and the first replica.
     expect(await eventually(() => processesOf(state.root).length >= 4, 20_000)).toBe(true);
     child.kill('SIGINT');
     const { stderr } = await ended;

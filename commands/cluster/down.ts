@@ -1,18 +1,20 @@
-/** `hermes cluster down`: stops a cluster and removes everything of it. */
 import { EXIT, HermesCommand } from '../../src/cli/hermes-command.ts';
 import { Flags } from '../../src/cli/oclif.ts';
 
 export default class ClusterDownCommand extends HermesCommand {
-  static override summary = 'stop a cluster and remove everything of it';
+  static override summary = 'stop a cluster and delete its data';
   static override description =
-    'Ends the replicas, undoes every fault and removes data and logs. With --all: of every cluster of yours.';
+    'Stops the nodes, heals every fault and deletes the data and logs. With --all, does so for all of your clusters.';
   static override examples = [
     '<%= config.bin %> cluster down',
     '<%= config.bin %> cluster down --all',
   ];
   static override flags = {
-    name: Flags.string({ summary: 'name of the cluster', default: 'default' }),
-    all: Flags.boolean({ summary: 'every cluster, and what dead ones left', default: false }),
+    name: Flags.string({ summary: 'cluster name', default: 'default' }),
+    all: Flags.boolean({
+      summary: 'stop every cluster and clean up after crashed ones',
+      default: false,
+    }),
   };
 
   async run(): Promise<object> {

@@ -1,11 +1,10 @@
-/** `hermes cluster fault`: any fault of `--nemesis`, by hand. */
 import { HermesCommand } from '../../src/cli/hermes-command.ts';
 import { Flags } from '../../src/cli/oclif.ts';
 
 export default class ClusterFaultCommand extends HermesCommand {
-  static override summary = 'apply any fault of the grammar of --nemesis by hand';
+  static override summary = 'inject any --nemesis fault manually';
   static override description =
-    'KIND[:SHAPE] as in --nemesis. Nodes that follow are struck, or all their links; without nodes they are drawn. It lasts until "hermes cluster heal", or as long as --for says.';
+    'KIND[:SHAPE] has the same syntax as in --nemesis. The fault affects the listed nodes or all of their links; if none are listed, nodes are chosen at random. It lasts until "hermes cluster heal", or for the time given by --for.';
   static override examples = [
     '<%= config.bin %> cluster fault messages:lose --set percent=30',
     '<%= config.bin %> cluster fault link:delay n3 --set delayMs=50 --for 5',
@@ -14,10 +13,10 @@ export default class ClusterFaultCommand extends HermesCommand {
   static override strict = false;
   static override usage = 'cluster fault KIND[:SHAPE] [NODE…] [--set NAME=NUMBER] [--for SECONDS]';
   static override flags = {
-    name: Flags.string({ summary: 'name of the cluster', default: 'default' }),
-    set: Flags.string({ summary: 'a parameter of the fault: percent=30', multiple: true }),
-    for: Flags.string({ summary: 'heal it after so many seconds, and wait for that' }),
-    seed: Flags.string({ summary: 'seed of what is drawn; without it a new one each time' }),
+    name: Flags.string({ summary: 'cluster name', default: 'default' }),
+    set: Flags.string({ summary: 'set a fault parameter, such as percent=30', multiple: true }),
+    for: Flags.string({ summary: 'wait this many seconds, then heal the fault' }),
+    seed: Flags.string({ summary: 'seed for random choices (default: a new seed)' }),
   };
 
   async run(): Promise<object> {

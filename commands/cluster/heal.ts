@@ -1,11 +1,10 @@
-/** `hermes cluster heal`: ends faults and says what they did. */
 import { HermesCommand } from '../../src/cli/hermes-command.ts';
 import { Flags } from '../../src/cli/oclif.ts';
 
 export default class ClusterHealCommand extends HermesCommand {
-  static override summary = 'end faults and say what they did';
+  static override summary = 'heal faults and report their effects';
   static override description =
-    'Without numbers: every fault that is on, but nodes that were killed stay down ("hermes cluster restart").';
+    'If no fault ids are given, heals every active fault except kills. Use "hermes cluster restart" to start killed nodes.';
   static override examples = [
     '<%= config.bin %> cluster heal',
     '<%= config.bin %> cluster heal --name big',
@@ -13,7 +12,7 @@ export default class ClusterHealCommand extends HermesCommand {
   static override strict = false;
   static override usage = 'cluster heal [FAULT…] [--name CLUSTER]';
   static override flags = {
-    name: Flags.string({ summary: 'name of the cluster', default: 'default' }),
+    name: Flags.string({ summary: 'cluster name', default: 'default' }),
   };
 
   async run(): Promise<object> {

@@ -1,21 +1,23 @@
-/** `hermes cluster leave`: a member goes in good order. */
 import { ChangeCommand } from '../../src/cli/cluster/change-command.ts';
 import { Args, Flags } from '../../src/cli/oclif.ts';
 
 export default class ClusterLeaveCommand extends ChangeCommand {
-  static override summary = 'let a node leave in good order';
+  static override summary = 'remove a node from the cluster gracefully';
   static override description =
-    'The node serves until a view without it is decided, so that no client waits for a lease to run out. Then its program ends; that of a node of the start goes on, since it is one of those who decide on views.';
+    'The node keeps serving until a view without it is committed, so clients never wait for its lease to expire. Its process then stops, unless it is an initial member, which keeps running to vote on views.';
   static override examples = [
     '<%= config.bin %> cluster leave n4',
     '<%= config.bin %> cluster leave n2 --stop',
   ];
   static override args = {
-    node: Args.string({ description: 'the node that leaves', required: true }),
+    node: Args.string({ description: 'the node to remove', required: true }),
   };
   static override flags = {
-    name: Flags.string({ summary: 'name of the cluster', default: 'default' }),
-    stop: Flags.boolean({ summary: 'end the program of a node of the start too', default: false }),
+    name: Flags.string({ summary: 'cluster name', default: 'default' }),
+    stop: Flags.boolean({
+      summary: 'stop the process even if the node is an initial member',
+      default: false,
+    }),
   };
 
   async run(): Promise<object> {

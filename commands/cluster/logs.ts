@@ -1,20 +1,26 @@
-/** `hermes cluster logs`: what the nodes of a cluster wrote. */
 import { HermesCommand } from '../../src/cli/hermes-command.ts';
 import { Args, Flags } from '../../src/cli/oclif.ts';
 
 export default class ClusterLogsCommand extends HermesCommand {
-  static override summary = 'print the logs of the nodes';
+  static override summary = 'print node logs';
   static override examples = [
     '<%= config.bin %> cluster logs',
     '<%= config.bin %> cluster logs n2 --follow',
   ];
   static override args = {
-    node: Args.string({ description: 'one node; without it all, each line with its name' }),
+    node: Args.string({
+      description: 'the node whose log to print (default: all, each line prefixed with its node)',
+    }),
   };
   static override flags = {
-    name: Flags.string({ summary: 'name of the cluster', default: 'default' }),
-    lines: Flags.integer({ char: 'n', summary: 'last lines of each node', default: 20, min: 0 }),
-    follow: Flags.boolean({ char: 'f', summary: 'go on with what is written next' }),
+    name: Flags.string({ summary: 'cluster name', default: 'default' }),
+    lines: Flags.integer({
+      char: 'n',
+      summary: 'number of lines to print per node',
+      default: 20,
+      min: 0,
+    }),
+    follow: Flags.boolean({ char: 'f', summary: 'keep printing new lines as they are written' }),
   };
 
   async run(): Promise<object> {

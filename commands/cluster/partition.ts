@@ -1,11 +1,10 @@
-/** `hermes cluster partition`: groups of nodes that no longer hear each other. */
 import { HermesCommand } from '../../src/cli/hermes-command.ts';
 import { Flags } from '../../src/cli/oclif.ts';
 
 export default class ClusterPartitionCommand extends HermesCommand {
-  static override summary = 'cut groups of nodes from each other';
+  static override summary = 'partition the network between groups of nodes';
   static override description =
-    'Groups stand between slashes: nodes of different groups no longer hear each other. One group alone is cut from all others; nodes that no group names keep all their links. It lasts until "hermes cluster heal".';
+    'Separate groups with slashes. Nodes in different groups cannot communicate. A single group is isolated from all other nodes; with several groups, unlisted nodes keep all their links. The partition lasts until "hermes cluster heal".';
   static override examples = [
     '<%= config.bin %> cluster partition n1 n2 / n3',
     '<%= config.bin %> cluster partition n1',
@@ -13,7 +12,7 @@ export default class ClusterPartitionCommand extends HermesCommand {
   static override strict = false;
   static override usage = 'cluster partition NODE… [/ NODE…]… [--name CLUSTER]';
   static override flags = {
-    name: Flags.string({ summary: 'name of the cluster', default: 'default' }),
+    name: Flags.string({ summary: 'cluster name', default: 'default' }),
   };
 
   async run(): Promise<object> {

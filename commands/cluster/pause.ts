@@ -1,10 +1,9 @@
-/** `hermes cluster pause`: stop the processes of nodes (SIGSTOP). */
 import { NodeVerb } from '../../src/cli/cluster/node-verb.ts';
 
 export default class ClusterPauseCommand extends NodeVerb {
-  static override summary = 'stop the processes of nodes (SIGSTOP)';
+  static override summary = 'pause nodes (SIGSTOP)';
   static override description =
-    'To the others a paused replica is silent: they take it out of the view. After "hermes cluster resume" it finds that its lease is over, answers nothing from the past, and joins again.';
+    'A paused replica stops responding, so the other nodes remove it from the view. After "hermes cluster resume" it finds that its lease has expired, serves no stale data, and rejoins.';
   static override examples = [
     '<%= config.bin %> cluster pause n2',
     '<%= config.bin %> cluster pause n2 n3 --name big',

@@ -1,21 +1,20 @@
-/** `hermes cluster reset`: the way back from what no view can mend. */
 import { ChangeCommand } from '../../src/cli/cluster/change-command.ts';
 import { Args, Flags } from '../../src/cli/oclif.ts';
 
 export default class ClusterResetCommand extends ChangeCommand {
-  static override summary = 'mend a node that lost its disk, or start the cluster anew, empty';
+  static override summary = 'repair a node that lost its disk, or restart the cluster empty';
   static override description =
-    'With a node: it lost its disk, and with it its part in decisions on views; it gets that back, once the others have taken it in again. Without: all nodes are ended and start as a new cluster with an EMPTY store; that is the way back when the memory of all members is lost (LOST) or the disks of a majority of the nodes of the start. It asks first, unless --yes is given.';
+    'With a node, restores the vote on views that the node lost with its disk. The node must have rejoined first. Without a node, stops all nodes and starts a new cluster with an EMPTY store. Use this when every member has lost its in-memory data (LOST), or a majority of the initial members have lost their disks. Asks for confirmation unless --yes is given.';
   static override examples = [
     '<%= config.bin %> cluster reset n2',
     '<%= config.bin %> cluster reset --yes',
   ];
   static override args = {
-    node: Args.string({ description: 'the node to mend; without it the whole cluster' }),
+    node: Args.string({ description: 'the node to repair (default: reset the whole cluster)' }),
   };
   static override flags = {
-    name: Flags.string({ summary: 'name of the cluster', default: 'default' }),
-    yes: Flags.boolean({ char: 'y', summary: 'do not ask', default: false }),
+    name: Flags.string({ summary: 'cluster name', default: 'default' }),
+    yes: Flags.boolean({ char: 'y', summary: 'skip the confirmation prompt', default: false }),
   };
 
   async run(): Promise<object> {

@@ -1,9 +1,8 @@
-/** `hermes cluster resume`: let paused nodes go on (SIGCONT). */
 import { NodeVerb } from '../../src/cli/cluster/node-verb.ts';
 
 export default class ClusterResumeCommand extends NodeVerb {
-  static override summary = 'let paused nodes go on (SIGCONT)';
-  static override description = 'Ends every pause of these nodes.';
+  static override summary = 'resume paused nodes (SIGCONT)';
+  static override description = 'Heals every pause fault on these nodes.';
   static override examples = [
     '<%= config.bin %> cluster resume n2',
     '<%= config.bin %> cluster resume n2 n3 --name big',

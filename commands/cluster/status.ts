@@ -1,19 +1,18 @@
-/** `hermes cluster status`: the nodes of a cluster, as the holder and they themselves say. */
 import { HermesCommand } from '../../src/cli/hermes-command.ts';
 import { Flags } from '../../src/cli/oclif.ts';
 
 export default class ClusterStatusCommand extends HermesCommand {
-  static override summary = 'show the nodes of running clusters and the faults that are on';
+  static override summary = 'show the nodes and active faults of running clusters';
   static override description =
-    'The view with its epoch, the leader, and of each node its lease, its keys by state, and how far it has copied the data. Without --name: every cluster that runs. With --watch the table is drawn again each second, until Ctrl-C.';
+    'Shows the current membership (the view) and the leader and, for each node, its state, remaining lease, key counts and state transfer progress. With --watch, refreshes every second until Ctrl-C.';
   static override examples = [
     '<%= config.bin %> cluster status',
     '<%= config.bin %> cluster status --watch',
     '<%= config.bin %> cluster status --name big --json',
   ];
   static override flags = {
-    name: Flags.string({ summary: 'name of the cluster; without it all' }),
-    watch: Flags.boolean({ summary: 'draw again each second', default: false }),
+    name: Flags.string({ summary: 'cluster name (default: all clusters)' }),
+    watch: Flags.boolean({ summary: 'refresh every second', default: false }),
   };
 
   async run(): Promise<object> {

@@ -1,11 +1,10 @@
-/** `hermes cluster up`: starts a cluster and leaves it running. */
 import { ChangeCommand } from '../../src/cli/cluster/change-command.ts';
 import { Flags } from '../../src/cli/oclif.ts';
 
 export default class ClusterUpCommand extends ChangeCommand {
   static override summary = 'start a cluster and leave it running';
   static override description =
-    'Starts real replicas, on this machine or (--hosts) on others, each reachable by redis-cli and every Redis client. The cluster stays until "hermes cluster down".';
+    'Starts a cluster on this machine or, with --hosts, on remote ones. Nodes of the built-in store accept redis-cli and any other Redis client. The cluster runs until "hermes cluster down".';
   static override examples = [
     '<%= config.bin %> cluster up',
     '<%= config.bin %> cluster up --nodes 5 --name big',
@@ -15,59 +14,65 @@ export default class ClusterUpCommand extends ChangeCommand {
     '<%= config.bin %> cluster up --target postgres --mode repeatable-read --runtime netns',
   ];
   static override flags = {
-    name: Flags.string({ summary: 'name of the cluster', default: 'default' }),
+    name: Flags.string({ summary: 'cluster name', default: 'default' }),
     nodes: Flags.integer({
-      summary: 'number of replicas; without it 3, or as many as the target usually has',
+      summary: "number of nodes (default: the target's usual size, or 3)",
       min: 1,
       max: 64,
     }),
-    protocol: Flags.string({ summary: 'protocol that the replicas run', default: 'hermes' }),
+    protocol: Flags.string({
+      summary: 'replication protocol of the built-in store',
+      default: 'hermes',
+    }),
     mode: Flags.string({
-      summary: 'way to use the system, where it has several (hermes targets lists them)',
+      summary: 'mode of the system, if it has several (see hermes targets)',
     }),
     runtime: Flags.string({
-      summary: 'where the replicas run: process, netns, docker, or auto for the best one here',
+      summary: 'where the nodes run: process, netns, docker, or auto for the best available',
       default: 'process',
       env: 'HERMES_RUNTIME',
     }),
     'base-port': Flags.integer({
-      summary: 'node n listens on this port + n; without it 7100, or the next free block of 20',
+      summary: 'node n listens on this port + n (default: 7100, or the next free block of 20)',
       min: 1,
       max: 65_000,
     }),
     links: Flags.option({
-      summary: 'links between replicas: through the link proxy, which faults need, or direct',
+      summary: 'connect nodes through the link proxy, which network faults need, or directly',
       options: ['proxy', 'direct'] as const,
       default: 'proxy' as const,
     })(),
     hosts: Flags.string({
-      summary: 'other machines on which the replicas run, as ssh knows them: m1,m2,m3',
+      summary: 'run the nodes on these SSH hosts, such as m1,m2,m3',
     }),
     'docker-host': Flags.string({
-      summary: 'Docker engine: a URL; without it DOCKER_HOST, then the current context',
+      summary: 'URL of the Docker engine (default: DOCKER_HOST, then the current context)',
     }),
-    cpus: Flags.string({ summary: 'containers: cores of each node' }),
-    memory: Flags.string({ summary: 'containers: memory of each node, as 256m' }),
-    'time-scale': Flags.string({ summary: "scale of all the replicas' timers", default: '1' }),
-    bug: Flags.string({ summary: 'planted bugs, by name or number, with commas' }),
+    cpus: Flags.string({ summary: 'CPU limit per container' }),
+    memory: Flags.string({ summary: 'memory limit per container, such as 256m' }),
+    'time-scale': Flags.string({
+      summary: "multiply the replicas' timeouts by this factor",
+      default: '1',
+    }),
+    bug: Flags.string({ summary: 'comma-separated names or numbers of bugs to inject' }),
     target: Flags.string({
       aliases: ['system'],
-      summary: 'another system: etcd (hermes targets lists them), or the path of a file',
+      summary: 'external system to run: a name from hermes targets, or a target file',
     }),
-    bin: Flags.string({ summary: 'a build of your own of that system', dependsOn: ['target'] }),
+    bin: Flags.string({ summary: 'path to your own build of the target', dependsOn: ['target'] }),
     image: Flags.string({
-      summary: 'a container image with that system; the nodes are containers then',
+      summary: 'container image of the target; implies --runtime docker',
       dependsOn: ['target'],
       exclusive: ['bin'],
     }),
     arg: Flags.string({
       multiple: true,
       multipleNonGreedy: true,
-      summary: "one more argument for that system's program: --arg=--snapshot-count=1000",
+      summary: "extra argument for the target's server, such as --arg=--snapshot-count=1000",
       dependsOn: ['target'],
     }),
-    trace: Flags.boolean({ summary: 'replicas write what they do (hermes diagram --cluster)' }),
-    verbose: Flags.boolean({ char: 'v', summary: 'replicas log every change of state' }),
+    trace: Flags.boolean({ summary: 'record a protocol trace for hermes diagram --cluster' }),
+    verbose: Flags.boolean({ char: 'v', summary: 'log every state change of the replicas' }),
   };
 
   async run(): Promise<object> {

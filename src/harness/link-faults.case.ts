@@ -1,7 +1,7 @@
 /**
- * What every runtime's link faults must do: each shape that a system claims is injected, and what it does to
- * operations is measured; each that it does not claim is refused with the reason. A runtime's test file
- * calls `linksConform` with a way to open a system of three nodes.
+ * The conformance suite for link faults. Each supported shape is injected and its effect on operations is measured, and
+ * each unsupported shape must be rejected with a reason. A runtime's test file calls `linksConform` with a function
+ * that starts three nodes.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { NodeName, Outcome } from '../base/operation.ts';
@@ -10,9 +10,9 @@ import type { System } from './target.ts';
 
 export interface LinkConformance {
   readonly name: string;
-  /** Three nodes named n1 to n3 that keep registers. */
+  /** Starts three nodes, n1 to n3, that store registers. */
   open(): Promise<System>;
-  /** Why this machine cannot run it at all; undefined: it can. */
+  /** The reason why this machine cannot run the suite, if any. */
   readonly unavailable?: string | undefined;
 }
 
@@ -22,17 +22,17 @@ const LINKS: readonly Link[] = NODES.flatMap((from) =>
 );
 const MS = 1e6;
 
-/** A write is acknowledged after one message to the others and one back. */
+/** A write is acknowledged after one message to the other nodes and one back. */
 const TRIPS = 2;
 const KBIT = 512;
 const BYTES_PER_MS = KBIT / 8;
-/** So much may pass a limited link at once. */
+/** The number of bytes that a rate-limited link passes in one burst. */
 const BURST_BYTES = 3_200;
-/** Heartbeats wait behind it: more would cost a node its lease, and its membership. */
+/** Heartbeats queue behind this value, so a larger one would cost a node its lease and its membership. */
 const BIG_BYTES = 3_000;
 const BIG_VALUE = 'x'.repeat(BIG_BYTES);
 
-/** Shapes of single packets, with what proves them. TCP mends them all: operations go on. */
+/** The per-packet shapes and the counter that proves each. TCP recovers from all of them, so operations continue. */
 const PACKETS = [
   ['reorder', { percent: 30, delayMs: 15 }, 'packetsReordered'],
   ['duplicate', { percent: 40 }, 'packetsDuplicated'],
@@ -49,24 +49,24 @@ export function linksConform({ name, open, unavailable }: LinkConformance): void
     });
     afterAll(() => it.system.stop());
 
-    /** A test of a shape; where the system does not claim it, that it is refused. */
+    /** Defines a test for a shape. If the system does not support it, the test checks that it is rejected. */
     const check = (shape: string, title: string, body: () => Promise<void>): void =>
-      test(`${shape}: ${title}, or refused with the reason`, async () => {
+      test(`${shape}: ${title}, or is rejected with a reason`, async () => {
         const unable = it.system.capabilities[`link:${shape}`];
         if (unable === undefined) return body();
         expect(unable).toMatch(/\w+ \w+/);
         const report = await it.inject(shape, {});
         expect(report).toMatchObject({ bitten: false, error: expect.stringMatching(/\w+ \w+/) });
-        // Nothing of it is on.
+        // The rejected fault must not be active.
         expect((await it.undo()).error).toMatch(/no fault 1/);
       });
 
-    check('delay', 'no write is quicker than its messages, and afterwards one is', async () => {
+    check('delay', 'delays every write until it is healed', async () => {
       for (const distribution of [0, 1, 2]) {
         const params = { delayMs: 60, jitterMs: distribution === 0 ? 0 : 6, distribution };
         const report = await it.inject('delay', params);
         expect(report.error).toBeUndefined();
-        // A normal law may draw up to four jitters less, in every trip.
+        // A normal distribution may yield up to four jitters less on each trip.
         const least = TRIPS * (60 - 4 * params.jitterMs);
         for (const ms of await it.writes(3)) expect(ms).toBeGreaterThanOrEqual(least);
         const last = await it.undo();
@@ -75,7 +75,7 @@ export function linksConform({ name, open, unavailable }: LinkConformance): void
       }
     });
 
-    check('delay', 'of one direction adds itself once', async () => {
+    check('delay', 'applies once per write if it affects one direction', async () => {
       await it.inject('delay', { delayMs: 80, jitterMs: 0 }, [
         ['n1', 'n2'],
         ['n1', 'n3'],
@@ -86,7 +86,7 @@ export function linksConform({ name, open, unavailable }: LinkConformance): void
       await it.undo();
     });
 
-    check('rate', 'what is too much for it takes its time', async () => {
+    check('rate', 'slows down a write that exceeds the limit', async () => {
       const count = 12;
       const report = await it.inject('rate', { kbit: KBIT });
       expect(report.error).toBeUndefined();
@@ -99,7 +99,7 @@ export function linksConform({ name, open, unavailable }: LinkConformance): void
       );
     });
 
-    check('delay', 'two add up; one undone, the other goes on', async () => {
+    check('delay', 'adds up with a second delay, which outlives the first', async () => {
       await it.inject('delay', { delayMs: 40, jitterMs: 0 }, LINKS, 1);
       await it.inject('delay', { delayMs: 50, jitterMs: 0 }, LINKS, 2);
       for (const ms of await it.writes(2)) expect(ms).toBeGreaterThanOrEqual(TRIPS * 90);
@@ -110,11 +110,11 @@ export function linksConform({ name, open, unavailable }: LinkConformance): void
     });
 
     for (const [shape, params, counter] of PACKETS)
-      check(shape, 'counted, and mended by TCP', async () => {
+      check(shape, 'is counted, and TCP recovers from it', async () => {
         expect((await it.inject(shape, params)).error).toBeUndefined();
         await it.writes(40);
         const last = await it.undo();
-        // A kernel that copies by netem does not count the copies.
+        // A kernel that duplicates with netem does not count the duplicates.
         const counted = last.counters[counter] ?? last.counters['packetsExposed'] ?? 0;
         expect(counted).toBeGreaterThan(0);
         expect(last.bitten).toBe(true);
@@ -123,7 +123,7 @@ export function linksConform({ name, open, unavailable }: LinkConformance): void
   });
 }
 
-/** Operations and faults of one system, one after another. */
+/** Runs operations and faults against one system sequentially. */
 class Hands {
   readonly system: System;
   #key = 0;
@@ -146,7 +146,7 @@ class Hands {
     return new Promise((done) => this.system.undo(id, done));
   }
 
-  /** So many writes at n1 that were acknowledged, one after another, and how many ms each took. */
+  /** Performs `count` acknowledged writes on n1 and returns the latency of each in milliseconds. */
   async writes(count: number, value: number | string = 1): Promise<number[]> {
     const session = this.system.session('n1');
     const times: number[] = [];
@@ -157,7 +157,7 @@ class Hands {
         const op = { f: 'write', key: ++this.#key, value };
         const outcome = await new Promise<Outcome>((done) => session.submit(op, done));
         if (outcome.type === 'ok') times.push((this.system.nowNs() - began) / MS);
-        // A connection may have to be made again.
+        // The connection may need to be re-established.
         else await new Promise<void>((done) => void this.system.at(began + 100 * MS, done));
       }
     } finally {
@@ -167,7 +167,7 @@ class Hands {
     return times;
   }
 
-  /** The quickest write: of as many as it takes to be quicker than so many ms, 30 at most. */
+  /** Writes until one write is faster than `thanMs`, at most 30 times, and returns the lowest latency. */
   async quickest(thanMs: number, value: number | string = 1): Promise<number> {
     let least = Number.POSITIVE_INFINITY;
     for (let tries = 0; tries < 30 && least >= thanMs; tries++)

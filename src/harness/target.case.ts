@@ -1,65 +1,64 @@
 /**
- * What every `System` must do, whatever runs it: the conformance suite of the seam. A runtime's test
- * file calls `conforms` with a way to open a system of three nodes, and lists what it cannot do, with
- * the reason.
+ * The conformance suite that every `System` must pass. A runtime's test file calls `conforms` with a function that
+ * starts three nodes, and lists the tests to skip with a reason.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { NodeName, NodeStatus, Op, Outcome } from '../base/operation.ts';
 import { FAULT_KINDS, type Fault, type FaultReport, type Link } from './nemesis/fault.ts';
 import type { Session, System, SystemEvent } from './target.ts';
 
-/** A system that was opened for the suite. */
+/** A system that was started for the suite. */
 export interface Subject {
   readonly system: System;
-  /** Ends the program of a node as a crash would, behind the system's back. */
+  /** Crashes a node without the system's knowledge. */
   crash(node: NodeName): Promise<void>;
-  /** What of the system is still there after `stop`: processes, folders, namespaces. */
+  /** Returns the processes, directories and namespaces that remain after `stop`. */
   leftovers(): Promise<readonly string[]>;
 }
 
 export interface Conformance {
   readonly name: string;
-  /** Three nodes named n1 to n3 that keep registers; clients wait `CLIENT_TIMEOUT_MS`. */
+  /** Starts three nodes, n1 to n3, that store registers. Its clients must time out after `CLIENT_TIMEOUT_MS`. */
   open(): Promise<Subject>;
-  /** Tests that this system cannot pass, with the reason. */
+  /** The tests that this system cannot pass, each with the reason. */
   readonly skips: readonly { readonly test: TestName; readonly why: string }[];
-  /** Why this machine cannot run it at all; undefined: it can. */
+  /** The reason why this machine cannot run the suite, if any. */
   readonly unavailable?: string | undefined;
 }
 
-/** The wait that `open` must ask for. Above the deadline of replicas (1 s). */
+/** The client timeout that `open` must configure. It exceeds the replicas' own deadline of 1 s. */
 export const CLIENT_TIMEOUT_MS = 1_500;
 
 export const TESTS = [
-  'time does not run backwards, timers are not early, a cancelled one never comes',
-  'a session comes up and carries operations',
-  'a reply that says no is a failure with what was seen',
-  'done never comes before submit returned',
-  'a session carries one operation at a time',
-  'a closed session refuses, and says that nothing happened',
-  'a node describes itself',
-  'a partition is bitten, stops writes that need the other side, and ends when undone',
-  'a paused node leaves the outcome open, and its session comes back',
-  'a lost connection is made again',
-  'messages: lost, repeated, delayed and overtaking ones are counted',
-  'links: delayed and slow ones are counted',
-  'loss of packets is counted',
-  'a fault that is not on cannot be undone',
-  'what a system is unable to do is reported, never ignored',
-  'a killed node is no crash; undone, it answers again',
-  'a kill loses no acknowledged write, of before, of meanwhile, on no node',
-  'a member leaves and comes back, writes go on, none is lost',
-  'a brand-new member joins and leaves, writes go on, none is lost',
-  'a program that ends by itself is told, with its last lines',
-  'run ends after finish',
-  'stop leaves nothing and may be called again',
+  'keeps time monotonic and fires timers neither early nor after cancellation',
+  'connects a session and runs operations',
+  'reports a rejection as a failure with the observed value',
+  'never calls done before submit returns',
+  'allows one operation in flight per session',
+  'fails operations on a closed session definitely',
+  'reports the status of a node',
+  'blocks writes across a partition until it is healed',
+  'leaves an operation on a paused node indeterminate and then reconnects',
+  're-establishes a lost connection',
+  'counts lost, duplicated, delayed and reordered messages',
+  'counts the effects of link delays and rate limits',
+  'counts lost packets',
+  'rejects healing a fault that is not active',
+  'reports an unsupported fault instead of ignoring it',
+  'does not report a kill as a crash, and restarts the node on heal',
+  'loses no write that was acknowledged before or during a kill',
+  'loses no write while a member leaves and rejoins',
+  'loses no write while a new member joins and leaves',
+  'reports an unexpected exit with the last log lines',
+  'resolves run after finish',
+  'leaves nothing behind on stop, which is idempotent',
 ] as const;
 export type TestName = (typeof TESTS)[number];
 
 const NODES = ['n1', 'n2', 'n3'];
 const MS = 1e6;
 
-/** Registers the suite with vitest. One long function, since all tests share the one system that is open. */
+/** Registers the suite with vitest. It is one long function because all tests share a single running system. */
 export function conforms({ name, open, skips, unavailable }: Conformance): void {
   const why = unavailable === undefined ? '' : ` (skipped: ${unavailable})`;
   describe.skipIf(unavailable !== undefined)(`${name} conforms${why}`, () => {
@@ -68,7 +67,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
     let key = 0;
     const events: SystemEvent[] = [];
     const reasons = new Map<string, string>(skips.map(({ test: skipped, why }) => [skipped, why]));
-    /** A test of the list; a skipped one carries its reason in its name. */
+    /** Defines one of the listed tests. A skipped test has the reason in its title. */
     const check = (title: TestName, body: () => Promise<void>): void => {
       const reason = reasons.get(title);
       const said = reason === undefined ? '' : ` (skipped: ${reason})`;
@@ -94,7 +93,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
     const status = (node: NodeName): Promise<NodeStatus | undefined> =>
       new Promise((done) => system.status(node, done));
 
-    /** Runs `work` with a session of `node` that is up. */
+    /** Runs `work` with a connected session on `node`. */
     async function withSession<T>(node: NodeName, work: (s: Session) => Promise<T>): Promise<T> {
       const session = system.session(node);
       try {
@@ -105,7 +104,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
       }
     }
 
-    /** Writes on a node until one is acknowledged: after a fault links need a moment. */
+    /** Retries a write until it is acknowledged, since links need a moment to recover from a fault. */
     async function serves(node: NodeName): Promise<void> {
       for (let attempt = 0; attempt < 100; attempt++) {
         const outcome = await withSession(node, (session) => submit(session, fresh('write', 1)));
@@ -115,7 +114,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
       expect.fail(`${node} does not serve`);
     }
 
-    /** Writes fresh keys on these nodes as long as `work` lasts; those that were acknowledged. */
+    /** Writes fresh keys on the nodes while `work` runs, and returns the acknowledged writes. */
     async function acknowledged(
       nodes: readonly NodeName[],
       work: () => Promise<void>,
@@ -128,7 +127,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
             const op = fresh('write', kept.length);
             const { type } = await submit(session, op);
             if (type === 'ok') kept.push(op);
-            // Each of them is read again on every node.
+            // The writes are throttled because each is read back on every node.
             if (type === 'ok') await wait(3);
             else await Promise.race([up(session), wait(100)]);
           }
@@ -140,7 +139,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
       return kept;
     }
 
-    /** Every node answers with what was acknowledged. */
+    /** Asserts that every node returns the acknowledged writes. */
     async function holds(writes: readonly Op[]): Promise<void> {
       expect(writes.length).toBeGreaterThan(0);
       for (const node of NODES) {
@@ -154,7 +153,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
       }
     }
 
-    /** A change of the members while all write; what the fault did. */
+    /** Changes the membership while all nodes take writes, and returns the fault's reports. */
     async function memberChange(id: number, shape: string, nodes: readonly NodeName[]) {
       let during: Op[] = [];
       let first: FaultReport | undefined;
@@ -172,7 +171,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
       return { first, last };
     }
 
-    /** Injects, keeps writing on all nodes for a while, undoes; returns the last report. */
+    /** Injects a fault, writes on all nodes for a while, heals it and returns the final report. */
     async function under(
       fault: Partial<Fault> & Pick<Fault, 'kind'>,
       value: Op['value'] = 1,
@@ -196,7 +195,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
     }
 
     check(
-      'time does not run backwards, timers are not early, a cancelled one never comes',
+      'keeps time monotonic and fires timers neither early nor after cancellation',
       async () => {
         const times = Array.from({ length: 100 }, () => system.nowNs());
         expect(times).toEqual(times.toSorted((a, b) => a - b));
@@ -211,7 +210,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
       },
     );
 
-    check('a session comes up and carries operations', async () => {
+    check('connects a session and runs operations', async () => {
       expect(system.nodes).toEqual(NODES);
       for (const node of NODES) {
         await withSession(node, async (session) => {
@@ -223,7 +222,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
       }
     });
 
-    check('a reply that says no is a failure with what was seen', async () => {
+    check('reports a rejection as a failure with the observed value', async () => {
       await withSession('n1', async (session) => {
         const op = fresh('write', 1);
         await submit(session, op);
@@ -238,7 +237,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
       });
     });
 
-    check('done never comes before submit returned', async () => {
+    check('never calls done before submit returns', async () => {
       const closed = system.session('n1');
       closed.close();
       const open = system.session('n1');
@@ -254,7 +253,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
       open.close();
     });
 
-    check('a session carries one operation at a time', async () => {
+    check('allows one operation in flight per session', async () => {
       await withSession('n1', async (session) => {
         const first = submit(session, fresh('write', 1));
         expect(() => session.submit(fresh('read'), () => {})).toThrow(/one operation/);
@@ -262,7 +261,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
       });
     });
 
-    check('a closed session refuses, and says that nothing happened', async () => {
+    check('fails operations on a closed session definitely', async () => {
       const session = system.session('n2');
       await up(session);
       session.close();
@@ -272,32 +271,29 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
       });
     });
 
-    check('a node describes itself', async () => {
+    check('reports the status of a node', async () => {
       const described = await Promise.all(NODES.map(status));
       expect(described.map((each) => each?.id)).toEqual([0, 1, 2]);
       expect(described.map((each) => each?.state)).toEqual(['serving', 'serving', 'serving']);
     });
 
-    check(
-      'a partition is bitten, stops writes that need the other side, and ends when undone',
-      async () => {
-        const links = both([
-          ['n1', 'n2'],
-          ['n1', 'n3'],
-        ]);
-        const first = await inject({ id: 11, kind: 'partition', shape: 'one', links });
-        expect(first).toMatchObject({ id: 11, links });
-        expect(first.error).toBeUndefined();
-        const cut = await withSession('n1', (session) => submit(session, fresh('write', 1)));
-        expect(cut.type).toBe('info');
-        const last = await undo(11);
-        expect(last).toMatchObject({ id: 11, bitten: true, links });
-        await serves('n1');
-        await serves('n2');
-      },
-    );
+    check('blocks writes across a partition until it is healed', async () => {
+      const links = both([
+        ['n1', 'n2'],
+        ['n1', 'n3'],
+      ]);
+      const first = await inject({ id: 11, kind: 'partition', shape: 'one', links });
+      expect(first).toMatchObject({ id: 11, links });
+      expect(first.error).toBeUndefined();
+      const cut = await withSession('n1', (session) => submit(session, fresh('write', 1)));
+      expect(cut.type).toBe('info');
+      const last = await undo(11);
+      expect(last).toMatchObject({ id: 11, bitten: true, links });
+      await serves('n1');
+      await serves('n2');
+    });
 
-    check('a paused node leaves the outcome open, and its session comes back', async () => {
+    check('leaves an operation on a paused node indeterminate and then reconnects', async () => {
       const session = system.session('n2');
       await up(session);
       let ups = 0;
@@ -322,7 +318,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
       await serves('n2');
     });
 
-    check('a lost connection is made again', async () => {
+    check('re-establishes a lost connection', async () => {
       const links = both([['n1', 'n2']]);
       const report = await inject({ id: 13, kind: 'disconnect', shape: 'links', links });
       expect(report).toMatchObject({ id: 13, bitten: true });
@@ -331,7 +327,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
       await serves('n1');
     });
 
-    check('messages: lost, repeated, delayed and overtaking ones are counted', async () => {
+    check('counts lost, duplicated, delayed and reordered messages', async () => {
       const links = both(ALL_PAIRS);
       const params = { percent: 40, delayMs: 10, jitterMs: 10 };
       for (const [shape, counter] of MESSAGES) {
@@ -342,9 +338,9 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
       }
     });
 
-    check('links: delayed and slow ones are counted', async () => {
+    check('counts the effects of link delays and rate limits', async () => {
       const links = both(ALL_PAIRS);
-      // More than a limited link lets through at once, however few writes there are.
+      // The value exceeds the burst of a rate-limited link, so even a few writes are throttled.
       const big = 'x'.repeat(5_000);
       for (const [shape, params, value] of [
         ['delay', { delayMs: 20, jitterMs: 5 }, 1],
@@ -356,7 +352,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
       }
     });
 
-    check('loss of packets is counted', async () => {
+    check('counts lost packets', async () => {
       const links = both(ALL_PAIRS);
       for (const [shape, params] of [
         ['steady', { percent: 20 }],
@@ -369,13 +365,13 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
       }
     });
 
-    check('a fault that is not on cannot be undone', async () => {
+    check('rejects healing a fault that is not active', async () => {
       const report = await undo(999);
       expect(report).toMatchObject({ id: 999, bitten: false });
       expect(report.error).toMatch(/999/);
     });
 
-    check('what a system is unable to do is reported, never ignored', async () => {
+    check('reports an unsupported fault instead of ignoring it', async () => {
       const unable = Object.entries(system.capabilities).filter(([, able]) => able !== true);
       for (const [, why] of unable) expect(why).toMatch(/\w+ \w+/);
       const links = both(ALL_PAIRS);
@@ -390,7 +386,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
       }
     });
 
-    check('a killed node is no crash; undone, it answers again', async () => {
+    check('does not report a kill as a crash, and restarts the node on heal', async () => {
       events.length = 0;
       const report = await inject({ id: 18, kind: 'kill', shape: 'one', nodes: ['n3'] });
       expect(report).toMatchObject({ bitten: true, nodes: ['n3'] });
@@ -401,7 +397,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
       expect(events.filter(({ type }) => type === 'exit')).toEqual([]);
     });
 
-    check('a kill loses no acknowledged write, of before, of meanwhile, on no node', async () => {
+    check('loses no write that was acknowledged before or during a kill', async () => {
       await serves('n3');
       let during: Op[] = [];
       const all = await acknowledged(NODES, async () => {
@@ -416,14 +412,14 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
       await holds([...during, ...all]);
     });
 
-    check('a member leaves and comes back, writes go on, none is lost', async () => {
+    check('loses no write while a member leaves and rejoins', async () => {
       const { first, last } = await memberChange(20, 'leave', ['n2']);
       expect(first).toMatchObject({ bitten: true, nodes: ['n2'], counters: { left: 1 } });
       expect(last).toMatchObject({ bitten: true, counters: { returned: 1 } });
       expect((await status('n2'))?.state).toBe('serving');
     });
 
-    check('a brand-new member joins and leaves, writes go on, none is lost', async () => {
+    check('loses no write while a new member joins and leaves', async () => {
       const { first, last } = await memberChange(21, 'join', []);
       expect(first).toMatchObject({ bitten: true, nodes: ['n4'], counters: { joined: 1 } });
       const { epochBefore, epochAfter } = first?.counters ?? {};
@@ -432,7 +428,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
       expect(system.nodes).toEqual(NODES);
     });
 
-    check('a program that ends by itself is told, with its last lines', async () => {
+    check('reports an unexpected exit with the last log lines', async () => {
       events.length = 0;
       await subject.crash('n2');
       for (let waited = 0; events.length === 0 && waited < 50; waited++) await wait(20);
@@ -442,7 +438,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
       if (exit?.type === 'exit') expect(exit.log.length).toBeGreaterThan(0);
     });
 
-    check('run ends after finish', async () => {
+    check('resolves run after finish', async () => {
       let ended = false;
       const run = system.run().then(() => (ended = true));
       await wait(5);
@@ -451,7 +447,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
       await run;
     });
 
-    check('stop leaves nothing and may be called again', async () => {
+    check('leaves nothing behind on stop, which is idempotent', async () => {
       expect(await subject.leftovers()).not.toEqual([]);
       const [first, second] = await Promise.all([system.stop(), system.stop()]);
       expect(first).toEqual({ left: [] });
@@ -485,7 +481,7 @@ const MESSAGES = [
   ['reorder', 'messagesReordered'],
 ] as const;
 
-/** Each pair in both directions. */
+/** Returns each pair in both directions. */
 function both(pairs: readonly Link[]): Link[] {
   return pairs.flatMap(([a, b]): Link[] => [
     [a, b],

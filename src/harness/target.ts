@@ -1,69 +1,70 @@
 /**
- * The interface between the code that uses and breaks a system and the code that runs it.
+ * The interface between the code that exercises a system and the code that runs it.
  *
- * A *target* says what a system under test is; a *runtime* says where its programs run (simulator, plain processes,
- * network namespaces, containers). `System = runtime(target)`: no runtime knows Hermes, no target knows namespaces. A
- * `System` takes callbacks and returns no promises, so that the simulator stays deterministic and fast.
+ * A *target* describes a system under test. A *runtime* decides where its nodes run: in the simulator, as plain
+ * processes, in network namespaces or in containers. A runtime turns a target into a `System`, and neither depends on
+ * the other's details. The methods of `System` take callbacks instead of returning promises, which keeps the simulator
+ * deterministic and fast.
  */
 import type { Mode } from '../base/mode.ts';
 import type { NodeName, NodeStatus, Op, OpName, Outcome, Value } from '../base/operation.ts';
 import type { Fault, FaultKind, FaultReport } from './nemesis/fault.ts';
 import type { FrameFormat } from './wire/frames.ts';
 
-/** A node as its target sees it. */
+/** The information about a node that is passed to a target's methods. */
 export interface NodeInfo {
   readonly name: NodeName;
-  /** The run's name: a prefix for keys, labels and folders. */
+  /** The name of the run. Use it as a prefix for keys, labels and directories. */
   readonly run: string;
   /**
-   * A name of the cluster that its programs know and that no other cluster has; absent: they know none. A client that
-   * finds another name at the node's address has reached another cluster (`WrongNode`).
+   * A unique cluster identity, if the nodes have one. A client that finds a different identity at the node's address
+   * has reached another cluster and should throw `WrongNode`.
    */
   readonly cluster?: string;
-  /** Clients dial host:port. */
+  /** The host that clients connect to, on `port`. */
   readonly host: string;
   readonly port: number;
-  /** What the program itself binds. */
+  /** The address and ports that the node's process must bind. They may differ from those that clients use. */
   readonly listen: { readonly host: string; readonly port: number; readonly peerPort: number };
-  /** Path of a unix socket for clients, under 100 bytes; absent: none in this runtime. */
+  /** The path of a Unix socket for clients, if the runtime provides one. It is shorter than 100 bytes. */
   readonly socket?: string;
   readonly dataDir: string;
-  /** Peers as seen from this node: addresses of the link proxy, where there is one. */
+  /** The addresses at which this node reaches its peers. They point to the link proxy if it is enabled. */
   readonly peers: readonly {
     readonly name: NodeName;
     readonly host: string;
     readonly port: number;
   }[];
-  /** All nodes, this one too, in their order; absent: the target names no ports. */
+  /** The addresses of all nodes, including this one, in order. It is present only if the target defines `ports`. */
   readonly places?: readonly NodePlace[];
 }
 
-/** The address and ports by which everybody inside the cluster knows a node. */
+/** The address and ports of a node within the cluster. */
 export interface NodePlace {
   readonly name: NodeName;
-  /** Where it binds, and where all other nodes find it. */
+  /** The address that the node binds and that other nodes connect to. */
   readonly host: string;
-  /** Where clients find it. */
+  /** The address that clients connect to. */
   readonly outside: string;
   /**
-   * By name: `client`, and those that the target names. They are the same inside and outside, and no two nodes share
-   * one.
+   * The node's ports by name: `client` and those in `Target.ports`. Each number is unique in the cluster and is the
+   * same for nodes and clients.
    */
   readonly ports: Readonly<Record<string, number>>;
 }
 
-/** How a node's program is started. */
+/** Describes how to start a node's process. */
 export interface Program {
   readonly command: string;
   readonly args: readonly string[];
   /**
-   * Files by name, which are written into the node's folder before the first start. A program with `files`, `before`,
-   * `beside` or `notAsRoot` runs in that folder.
+   * Files to write into the node's data directory before its first start, by name. A program that uses `files`,
+   * `before`, `beside` or `notAsRoot` runs in that directory.
    */
   readonly files?: Readonly<Record<string, string>>;
-  /** Command lines that run one after another in the node's folder before the first start, such as `initdb`. */
+  /** Commands to run in order in the node's data directory before its first start, such as `initdb`. */
   readonly before?: readonly (readonly string[])[];
-  /** Further programs of the node, which start and end with it, such as a sentinel of Redis. */
+  /** Additional processes that start and stop with the node, such as a Redis sentinel. */
   readonly beside?: readonly (readonly string[])[];
   /**
    * Runs the program without root's privileges. If hermes is root, the program runs as `nobody`, without supplementary
@@ -72,13 +73,13 @@ export interface Program {
    */
   readonly notAsRoot?: boolean;
   readonly env?: Readonly<Record<string, string>>;
-  /** Container image; absent: the runtime's own. */
+  /** The container image. The default is the runtime's own. */
   readonly image?: string;
-  /** Written to stdin at the start. Stdin stays open; when it ends, the program exits. */
+  /** Text to write to stdin at startup. Stdin then stays open, and the program should exit when it closes. */
   readonly stdin?: string;
   /**
-   * One of `args`: a file of this machine to which the program appends. A program that cannot reach this file, in a
-   * container for instance, writes to its standard output instead, which goes to the file.
+   * The element of `args` that names a local file to which the program appends. If the program cannot reach that file,
+   * as in a container, the argument is replaced so that it writes to stdout, and hermes appends the output to the file.
    */
   readonly appendsTo?: string;
 }
@@ -109,7 +110,7 @@ export interface Responses {
   release: void;
 }
 
-/** One connection to one node, one operation in flight. */
+/** A connection to one node. hermes invokes one operation on it at a time. */
 export interface Client {
   /**
    * Performs one operation, without retrying it. Returning means that it took effect; `Responses` lists what to
@@ -118,39 +119,50 @@ export interface Client {
    */
   invoke(op: Op, signal: AbortSignal): Promise<Outcome | Value | void>;
   close(): Promise<void>;
-  /** Resolves when the connection is gone; absent: only the next operation shows it. */
+  /** Resolves when the connection is lost. Without it, hermes notices the loss only at the next operation. */
   readonly closed?: Promise<void>;
 }
 
-/** A program that a target starts. */
+/** An executable that a target needs. */
 export interface NeededProgram {
   readonly program: string;
-  /** Package that has it. */
+  /** The name of the package that provides it. */
   readonly package: string;
-  /** Whose package it is; absent: Debian's. */
+  /** The repository of the package. The default is Debian. */
   readonly from?: 'conda-forge';
-  /** Folders besides those of PATH where it may be, as patterns: `/usr/lib/postgresql/*\/bin`. */
+  /** Glob patterns of directories to search before PATH, such as `/usr/lib/postgresql/*\/bin`. */
   readonly folders?: readonly string[];
-  /** Arguments with which it prints its version. */
+  /** The arguments that make the program print its version. */
   readonly version?: readonly string[];
 }
 
-/** A system under test: our replicas, another system, or a user's file (default export of `--target ./target.ts`). */
+/**
+ * Describes a system under test: how to start its nodes, connect to them and run operations. A file passed to
+ * `--target` must export one as its default.
+ */
 export interface Target {
   readonly name: string;
   readonly operations: readonly OpName[];
-  /** Programs that the target starts. The first one is the system itself; `--bin` replaces it. */
+  /** The executables that the target needs. The first is the system's server, which `--bin` overrides. */
   readonly needs?: readonly NeededProgram[];
-  /** Number of nodes if the user names none; absent: 5. */
+  /** The number of nodes to start if the user does not pass `--nodes`. The default is 5. */
   readonly usualNodes?: number;
-  /** Ways to use it (`--mode`), the default first; absent: there is one, and it is linearizable. */
+  /**
+   * The modes that `--mode` can select, with the default first. A target without modes is expected to be linearizable.
+   */
   readonly modes?: readonly Mode[];
-  /** The target for this mode; absent: it is the same in all modes. */
+  /** Returns the target configured for a mode. Omit it if the target is the same in every mode. */
   inMode?(name: string): Target;
-  /** The program of a node. Absent: the system runs already, at `--address`, and its processes cannot be struck. */
+  /**
+   * Returns the command that starts a node. Omit it for a system that is already running at `--address`, in which case
+   * no faults can be injected.
+   */
   program?(node: NodeInfo, start: StartOptions): Program;
   ready(node: NodeInfo, signal: AbortSignal): Promise<void>;
-  /** Called once before the first operation, to make a schema or a clean state. */
+  /**
+   * Prepares the system, for example by creating a schema. It is called once, after all nodes are ready and before the
+   * first operation.
+   */
   setup?(nodes: readonly NodeInfo[], signal: AbortSignal): Promise<void>;
   /**
    * Removes the data that this run created, and nothing else. It is called at the end of a run on nodes that hermes
@@ -158,104 +170,109 @@ export interface Target {
    */
   teardown?(nodes: readonly NodeInfo[], signal: AbortSignal): Promise<void>;
   /**
-   * Operations that affect data beyond the keys of the run, such as etcd's `compact`. With `--address` they run only
-   * if the user passes `--allow-store-wide`.
+   * The operations that affect data beyond the keys of the run, such as etcd's `compact`. With `--address` they run
+   * only if the user passes `--allow-store-wide`.
    */
   readonly storeWide?: readonly OpName[];
-  /** Log lines that mean that a node panicked. They replace the default patterns for Go, Rust, the JVM and C. */
+  /** Patterns of log lines that indicate a panic. They replace the default patterns for Go, Rust, the JVM and C. */
   readonly panicPatterns?: readonly RegExp[];
   connect(node: NodeInfo, signal: AbortSignal): Promise<Client>;
   status?(node: NodeInfo, signal: AbortSignal): Promise<NodeStatus>;
   leader?(nodes: readonly NodeInfo[]): Promise<NodeName | undefined>;
   /**
-   * Names of the ports that each node has beside the one for clients. Nodes of such a target know each other by the
-   * same addresses (`NodeInfo.places`) and talk directly, without link proxies. Faults can then strike only packets,
-   * where the runtime supports that.
+   * The names of the ports that each node needs in addition to its client port. If this is set, `NodeInfo.places` lists
+   * every node's addresses, and the nodes connect to each other directly instead of through the link proxy. Network
+   * faults then need a runtime with packet faults, such as netns or docker.
    */
   readonly ports?: readonly string[];
-  /** How long the system takes to replace a leader, in ms: faults last longer than that. */
+  /** The time in milliseconds that the system needs to replace a leader. Faults are made to last longer than this. */
   readonly failoverMs?: number;
-  /** Rejects while the system has not yet recovered from faults. Asked again and again before the last reads. */
+  /**
+   * Resolves if the system has recovered from faults, and rejects otherwise. hermes polls it before the final reads.
+   */
   settled?(nodes: readonly NodeInfo[], signal: AbortSignal): Promise<void>;
   /**
    * Reads the node's own copy of a key without consulting other nodes. The value is `null` for an absent key. At the
    * end of a run, hermes waits until every node shows the final write and then compares their copies.
    */
   peek?(node: NodeInfo, key: number, signal: AbortSignal): Promise<Peek | Pick<Peek, 'value'>>;
-  /** Changes of the membership at run time; absent: the members are fixed. */
+  /** The operations that change the membership at run time. Omit it if the membership is fixed. */
   readonly members?: MemberChanges;
-  /** Faults inside the program (clock, disk); absent: it supports none. */
+  /** The hooks that inject clock and disk faults inside a node's process, if it supports them. */
   readonly faults?: ProgramFaults;
   /**
-   * Format of the messages between nodes, by which the link proxy can strike single messages; absent: it sees only
-   * bytes.
+   * The framing of messages between nodes. It lets the link proxy drop, duplicate or reorder individual messages
+   * instead of seeing only a byte stream.
    */
   readonly frames?: FrameFormat;
-  /** Kinds of faults that the system does not support yet, with the reason. */
+  /** The kinds of faults that the target does not support, each with the reason to show to the user. */
   readonly unable?: Readonly<Partial<Record<FaultKind, string>>>;
 }
 
-/** How a system's members come and go. Each rejects with the system's own reason. */
+/** The membership operations of a target. On failure, each should reject with the system's own error. */
 export interface MemberChanges {
-  /** Makes a node a member; its program runs already. Resolves when it is a full member and serves. */
+  /** Adds a node whose process is already running. Resolves when it is a full member and is serving. */
   join(node: NodeInfo, signal: AbortSignal): Promise<void>;
-  /** Lets a member go in good order. Resolves when it has left; its program still runs. */
+  /** Removes a member gracefully. Resolves when it has left, with its process still running. */
   leave(node: NodeInfo, signal: AbortSignal): Promise<void>;
   /**
-   * Lets a node that lost its disk vote on members again. Rejects where that would be unsafe; absent: nodes have no
-   * such vote, or cannot get it back.
+   * Restores the vote of a node that lost its disk, and rejects if that would be unsafe. Omit it if nodes have no vote
+   * or cannot regain it.
    */
   mend?(node: NodeInfo, signal: AbortSignal): Promise<void>;
 }
 
-/** Faults that a program applies to itself on request. Both resolve with what was measured. */
+/** Injects and heals faults inside a node's process. Both methods resolve with the counters that the node measured. */
 export interface ProgramFaults {
   apply(node: NodeInfo, fault: Fault, signal: AbortSignal): Promise<Record<string, number>>;
   undo(node: NodeInfo, fault: Fault, signal: AbortSignal): Promise<Record<string, number>>;
 }
 
-/** One replica's own copy of a key: the final phase compares them. */
+/** One replica's local copy of a key. hermes compares the copies at the end of a run. */
 export interface Peek {
   readonly value: Value;
-  /** The replica's timestamp of that value, as it prints it; null for systems without one. */
+  /** The timestamp of the value in the replica's own notation, or null if the system has no timestamps. */
   readonly ts: string | null;
-  /** State of the key in the replica's protocol: `V`, `I`, … */
+  /** The protocol state of the key, such as `V` (valid) or `I` (invalid) in Hermes. */
   readonly state: string;
 }
 
-/** What changes between the starts of one node. */
+/** The context of one start of a node, passed to `Target.program`. */
 export interface StartOptions {
-  /** True: the first start, on an empty data folder, of a node that the cluster has from the beginning. */
+  /**
+   * Whether this is the first start of an initial member, with an empty data directory. It is false for restarts and
+   * for nodes that join later.
+   */
   readonly bootstrap: boolean;
-  /** The nodes with which the cluster began, even if some left or others joined since. */
+  /** The initial members of the cluster, regardless of later membership changes. */
   readonly founders: readonly NodeName[];
   /** The version that the program under test reports, if it is known. */
   readonly version?: string;
 }
 
-/** Which kinds of faults can be done to a system: true, or why not. */
+/** For each kind of fault, true if it can be injected into the system, or else the reason why not. */
 export type Capabilities = Readonly<Record<FaultKind, true | string>> & {
-  /** Shapes that cannot be done although others of their kind can, with the reason: `link:corrupt`. */
+  /** The reasons why individual shapes of a supported kind, such as `link:corrupt`, are unsupported. */
   readonly [shape: `${FaultKind}:${string}`]: string;
 };
 
 export interface RuntimeOptions {
   readonly name: string;
   readonly nodes: readonly NodeName[];
-  /** First client port; absent: 7100, or the next free block of 20. */
+  /** The base of the client ports. The default is 7100, or the next free block of 20. */
   readonly basePort?: number | undefined;
   readonly links: 'proxy' | 'direct';
-  /** Folder for node logs; absent: in the state folder. */
+  /** The directory for node logs. The default is inside the cluster's state directory. */
   readonly logDir?: string | undefined;
-  /** True: the cluster outlives the process that opened it. */
+  /** Whether the cluster outlives the process that starts it. */
   readonly detached?: boolean;
-  /** How long a client waits for a reply, in ms; undefined: 1,500. */
+  /** How long a client waits for a response, in milliseconds. The default is 1,500. */
   readonly clientTimeoutMs?: number;
 }
 
 export interface Runtime {
   readonly name: string;
-  /** What this machine can do, before anything starts. */
+  /** Determines which faults this machine can inject into the target, without starting a cluster. */
   probe(target: Target): Promise<Capabilities>;
   open(
     target: Target,
@@ -271,7 +288,7 @@ export type SystemEvent =
       readonly node: NodeName;
       readonly code: number | null;
       readonly signal: string | null;
-      /** Name of the machine that is gone, and the program with it. The program itself did not fail. */
+      /** The name of the host that was lost, if that caused the exit. The node itself did not fail. */
       readonly lost?: string;
       readonly log: readonly string[];
     }
@@ -284,26 +301,28 @@ export type SystemEvent =
       readonly hook: 'connect' | 'invoke';
       readonly error: unknown;
     }
-  /** A check inside the system failed: an invariant does not hold, or a state machine threw an error. */
+  /** An internal check of the system failed: an invariant was violated or a state machine threw an error. */
   | {
       readonly type: 'broken';
       readonly kind: string;
-      /** Name of the invariant, or of the error. */
+      /** The name of the invariant or error. */
       readonly name: string;
       readonly text: string;
-      /** What it means for users, without a full stop. */
+      /** The consequence for users, without a final full stop. */
       readonly means?: string | undefined;
     }
-  /** The process that ran the system is gone: later events say nothing about the system. */
+  /** The process that ran the system has exited, so later events say nothing about the system. */
   | { readonly type: 'gone'; readonly text: string; readonly log: readonly string[] };
 
 /** A client's connection to one node. */
 export interface Session {
-  /** Called each time the session becomes usable (at once if it is). */
+  /**
+   * Registers a callback for each time the session becomes usable. It is called immediately if the session already is.
+   */
   onUp(fn: () => void): void;
   /**
-   * Sends one operation at a time. `done` is never called before `submit` has returned. If `reconnects` is set, the
-   * session is unusable until the next `onUp`.
+   * Submits an operation, of which only one may be in flight. `done` is never called before `submit` returns. If
+   * `reconnects` is set, the session is unusable until the next `onUp`.
    */
   submit(op: Op, done: (outcome: Outcome, reconnects?: true) => void): void;
   close(): void;
@@ -312,32 +331,37 @@ export interface Session {
 export interface System {
   readonly nodes: readonly NodeName[];
   readonly capabilities: Capabilities;
-  /** Nanoseconds since the system was opened, monotonic: the recorder's clock. */
+  /** Returns the monotonic time in nanoseconds since the system started. The recorder uses this clock. */
   nowNs(): number;
   /**
-   * The only timers that clients and faults may use: `fn` runs once `nowNs()` has reached `ns`, never before `at`
-   * returned. Returns a function that cancels it.
+   * Runs `fn` once `nowNs()` has reached `ns`, but never synchronously, and returns a function that cancels it. Clients
+   * and faults must use no other timers.
    */
   at(ns: number, fn: () => void): () => void;
   session(node: NodeName): Session;
   inject(fault: Fault, done: (report: FaultReport) => void): void;
   undo(id: number, done: (report: FaultReport) => void): void;
   status(node: NodeName, done: (status: NodeStatus | undefined) => void): void;
-  /** A replica's own copy of a key; absent: the target has no `peek`. */
+  /** Reads a replica's local copy of a key. It is present only if the target has `peek`. */
   peek?(node: NodeName, key: number, done: (peek: Peek | { readonly error: string }) => void): void;
   /**
-   * Waits for at most `ms` until the system has recovered from faults. `done` gets the reason if it has not. Absent:
-   * there is nothing to wait for.
+   * Waits up to `ms` milliseconds for the system to recover from faults. If it does not, `done` receives the reason. It
+   * is present only if the target has `settled`.
    */
   settled?(ms: number, done: (why: string | undefined) => void): void;
   onEvent(fn: (event: SystemEvent) => void): void;
-  /** Resolves after `finish()`. The simulator lets virtual time pass until then. */
+  /** Resolves after `finish()` is called. The simulator advances virtual time until then. */
   run(): Promise<void>;
   finish(): void;
-  /** Only of deterministic systems: a hash of everything that happened so far, equal for equal runs. */
+  /**
+   * A hash of everything that has happened so far, which is equal for identical runs. Only deterministic systems have
+   * it.
+   */
   readonly traceHash?: string;
-  /** From now on the system outlives this process and `stop` leaves it running; absent: it cannot. */
+  /**
+   * Detaches the system, so that it outlives this process and `stop` leaves it running. Not every system supports this.
+   */
   keep?(): Promise<void>;
-  /** Idempotent. `left`: what could not be removed. */
+  /** Stops the system. `left` lists whatever could not be removed. It is safe to call this more than once. */
   stop(): Promise<{ readonly left: readonly string[] }>;
 }

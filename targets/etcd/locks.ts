@@ -4,7 +4,7 @@ import { within } from '../../src/base/within.ts';
 import type { NodeInfo } from '../../src/harness/target.ts';
 import { call, encoded, keyName, LEASE_NOT_FOUND } from './client.ts';
 
-/** This is the minimum TTL, in seconds, with etcd's default election timeout. */
+/** The lease TTL in seconds, which is the minimum under etcd's default election timeout. */
 const LEASE_S = 2;
 
 /** Leases have no names, so teardown needs the IDs that were granted to each run. */

@@ -3,7 +3,7 @@ import { Definite, Unavailable, type Value } from '../../src/base/operation.ts';
 import type { NodeInfo } from '../../src/harness/target.ts';
 import { post, runRange } from './client.ts';
 
-/** An operation waits this long for the first change, and then for further ones, in ms. */
+/** How long an operation waits for the first change, and then for further ones. */
 const FIRST_MS = 500;
 const MORE_MS = 50;
 

@@ -1,17 +1,17 @@
 /**
- * As much of BSON, the documents of MongoDB, as a test needs (bsonspec.org). What is neither text, number, truth, list
- * nor document stays as it came, and can be sent back.
+ * A minimal BSON codec (bsonspec.org). Values other than strings, numbers, booleans, arrays and documents are kept as
+ * opaque bytes, so that they can be sent back.
  */
 import { randomBytes } from 'node:crypto';
 
 export type Bson = null | boolean | number | bigint | string | Opaque | readonly Bson[] | Document;
 
-/** Fields that are undefined are left out. */
+/** A BSON document. Undefined fields are omitted when it is encoded. */
 export interface Document {
   readonly [name: string]: Bson | undefined;
 }
 
-/** A value that is only passed on, such as a time or an identifier. */
+/** A value that is passed through without decoding, such as a timestamp or an ObjectId. */
 export class Opaque {
   readonly type: number;
   readonly bytes: Buffer;
@@ -26,10 +26,10 @@ const TYPE = {
   ...{ double: 0x01, string: 0x02, document: 0x03, array: 0x04, binary: 0x05 },
   ...{ boolean: 0x08, null: 0x0a, int32: 0x10, int64: 0x12 },
 } as const;
-/** Bytes of the types that are passed on: identifier, date, timestamp. */
+/** The sizes of the fixed-width opaque types: ObjectId, date and timestamp. */
 const WIDTH: Readonly<Record<number, number>> = { 0x07: 12, 0x09: 8, 0x11: 8 };
 
-/** A new identifier (subtype 4). */
+/** Returns a random UUID (binary subtype 4). */
 export function uuid(): Opaque {
   return new Opaque(TYPE.binary, Buffer.concat([int32(16), Buffer.from([4]), randomBytes(16)]));
 }
@@ -57,7 +57,7 @@ function encodeValue(value: Bson): readonly [type: number, bytes: Buffer] {
     return [TYPE.string, Buffer.concat([int32(text.length), text])];
   }
   if (value instanceof Opaque) return [value.type, value.bytes];
-  // A list is a document whose names are 0, 1, …
+  // An array is encoded as a document with the keys 0, 1 and so on.
   return [Array.isArray(value) ? TYPE.array : TYPE.document, encodeBson(value as Document)];
 }
 
@@ -65,7 +65,7 @@ function int32(value: number): Buffer {
   return Buffer.from(Int32Array.of(value).buffer);
 }
 
-/** The document at the beginning of the bytes. Throws on a type that no answer to a test should have. */
+/** Decodes the document at the start of the bytes. Throws on an unsupported type. */
 export function decodeBson(bytes: Buffer): Document {
   const document: Record<string, Bson> = {};
   for (let at = 4; bytes[at] !== 0;) {
@@ -91,5 +91,5 @@ function decodeValue(type: number, bytes: Buffer): readonly [value: Bson, length
   if (type === TYPE.array) return [Object.values(decodeBson(bytes)) as Bson[], length];
   if (type === TYPE.string) return [bytes.toString('utf8', 4, 3 + length), 4 + length];
   if (type === TYPE.binary) return [new Opaque(type, bytes.subarray(0, 5 + length)), 5 + length];
-  throw new Error(`an answer has a value of type ${type}, which is not known here`);
+  throw new Error(`the response contains the unsupported BSON type ${type}`);
 }

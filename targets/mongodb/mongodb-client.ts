@@ -1,19 +1,18 @@
 /**
- * As much of MongoDB's protocol as a test needs: one connection to one server, one command at a time, each sent once.
- * The official driver would find the primary by itself, and send some commands twice. See "MongoDB Wire Protocol" in
- * its documentation (OP_MSG).
+ * A minimal MongoDB client: one connection to one server, with one command at a time and no retries. The official
+ * driver would discover the primary itself and resend some commands. See OP_MSG in "MongoDB Wire Protocol".
  */
 import type { Address } from '../../src/harness/cluster/testbed/network.ts';
 import { type Bson, decodeBson, type Document, encodeBson, Opaque, uuid } from './bson.ts';
 import { MessageClient } from '../shared/message-client.ts';
 
 const OP_MSG = 2013;
-/** Length, number of the message, of the one that it answers, and kind; flags; kind of the section that follows. */
+/** The size of the message header (length, request id, response id and opcode), the flags and the section kind. */
 const HEAD = 21;
 
-/** The server refused a command. */
+/** Thrown when the server rejects a command. */
 export class MongoError extends Error {
-  /** See `src/mongo/base/error_codes.yml` of MongoDB. */
+  /** The error code, as listed in MongoDB's `src/mongo/base/error_codes.yml`. */
   readonly code: unknown;
   readonly labels: readonly unknown[];
 
@@ -29,16 +28,16 @@ function describeError({ codeName, errmsg }: Document): string {
   return typeof codeName === 'string' ? `${codeName}: ${errmsg as string}` : (errmsg as string);
 }
 
-/** What the servers said of time: a read can ask to see all that was done until then. */
+/** Tracks the logical times that servers report, so that a read can wait for everything that the session has seen. */
 export class ServerTimes {
   #latest: Document = {};
 
-  /** Of the latest operation that is known. */
+  /** The time of the latest known operation. */
   get operation(): Bson | undefined {
     return this.#latest['operationTime'];
   }
 
-  /** The latest time of the whole set, which each command passes on. */
+  /** The latest cluster time, which is sent with every command. */
   get cluster(): Bson | undefined {
     return this.#latest['$clusterTime'];
   }
@@ -54,7 +53,7 @@ function numberOf({ operationTime }: Document): bigint {
 
 export class MongoClient {
   readonly closed: Promise<void>;
-  /** What the server said of itself when the connection was made. */
+  /** The server's response to the initial `hello`. */
   readonly hello: Document;
   readonly times: ServerTimes;
   /** The logical session of this connection. Killing it aborts its commands and its open transaction. */
@@ -69,7 +68,7 @@ export class MongoClient {
     this.times = times;
   }
 
-  /** Several clients with the same `times` are one causally consistent session. */
+  /** Connects to a server. Clients that share `times` form one causally consistent session. */
   static open(
     address: Address,
     signal: AbortSignal,
@@ -82,8 +81,8 @@ export class MongoClient {
   }
 
   /**
-   * The answer to a command. Rejects with a `MongoError` where the server refuses it, with another error where nobody
-   * knows whether it was done, or whether that will last.
+   * Runs a command. Rejects with a `MongoError` if the server rejects it, and with another error if its effect or
+   * durability is indeterminate.
    */
   async ask(command: Document, $db: string): Promise<Document> {
     const $clusterTime = this.times.cluster;

@@ -9,7 +9,7 @@ const STRICT: Concerns = { database: 'd', run: 'r', read: 'linearizable', write:
 const CHANGED = { value: null, lastErrorObject: { n: 1 } };
 const TRANSIENT = ['TransientTransactionError'];
 
-/** Answers by the first word of a command; what was asked is kept. */
+/** A mock server that responds by command name and records the commands. */
 function server(answers: Readonly<Record<string, Document | Error>> = {}) {
   const asked: Document[] = [];
   return {
@@ -51,7 +51,7 @@ const txn: Op = {
   ],
 };
 
-test('a key is a document, and absent until it is written', async () => {
+test('stores each key as a document that is absent until written', async () => {
   expect(await ask(server({ find: found() }), read)).toEqual({ type: 'ok', value: null });
   expect(await ask(server({ find: found({ value: 7 }) }), read)).toMatchObject({ value: 7 });
   expect(await ask(server({ find: found({ value: [7, 9] }) }), read)).toMatchObject({
@@ -59,7 +59,7 @@ test('a key is a document, and absent until it is written', async () => {
   });
 });
 
-test('reads and writes say what they ask for', async () => {
+test('sends the configured read and write concerns', async () => {
   const client = server({ find: found() });
   await ask(client, read);
   await ask(client, write);
@@ -71,14 +71,14 @@ test('reads and writes say what they ask for', async () => {
   ]);
 });
 
-test('getset answers with the old value, add with the sum, append with nothing', async () => {
+test('returns the old value for getset, the sum for add and nothing for append', async () => {
   const client = server({ findAndModify: { ...CHANGED, value: { value: 3 } } });
   expect(await ask(client, { ...write, f: 'getset' })).toEqual({ type: 'ok', value: 5, result: 3 });
   expect(await ask(client, { ...write, f: 'add' })).toEqual({ type: 'ok', value: 5, result: 3 });
   expect(await ask(client, { ...write, f: 'append' })).toEqual({ type: 'ok', value: 5 });
 });
 
-test('a compare-and-set that finds another value changes nothing', async () => {
+test('changes nothing if a compare-and-set finds another value', async () => {
   const cas: Op = { f: 'cas', key: 1, value: [1, 2] };
   const client = server({ findAndModify: { value: null, lastErrorObject: { n: 0 } } });
   expect(await ask(client, cas)).toEqual({ type: 'fail', error: 'mismatch' });
@@ -91,7 +91,7 @@ test('a compare-and-set that finds another value changes nothing', async () => {
   expect(there.asked[0]).toMatchObject({ query: { value: null }, upsert: true });
 });
 
-test('a transaction is one, and answers with what it read', async () => {
+test('runs a txn as one transaction and returns its reads', async () => {
   const client = server({ find: found({ value: [1] }) });
   expect(await ask(client, txn)).toEqual({
     type: 'ok',

@@ -1,4 +1,4 @@
-/** Operations in MongoDB: each key is a document, whose `value` is a number or a list. */
+/** Implements the operations in MongoDB. Each key is a document whose `value` is a number or a list. */
 import {
   Definite,
   type Op,

@@ -1,17 +1,17 @@
 /**
- * As much of the protocol of MySQL and MariaDB as a test needs: one session with a server that knows no
- * passwords (`--skip-grant-tables`), queries as text. See "Client/Server Protocol" in MariaDB's documentation.
+ * A minimal MySQL and MariaDB client: one unauthenticated session (`--skip-grant-tables`) with text queries. See
+ * "Client/Server Protocol" in MariaDB's documentation.
  */
 import type { Address } from '../../src/harness/cluster/testbed/network.ts';
 import { MessageClient } from '../shared/message-client.ts';
 import { SqlError, type SqlAnswer, type SqlSession } from '../sql/operations.ts';
 
-/** PROTOCOL_41, TRANSACTIONS, SECURE_CONNECTION. */
+/** The capability flags PROTOCOL_41, TRANSACTIONS and SECURE_CONNECTION. */
 const CAPABILITIES = 0x200 | 0x2000 | 0x8000;
 const UTF8 = 45;
 const [QUIT, QUERY] = [1, 3];
 const HEAD = 4;
-/** First bytes of answers. */
+/** The first byte of each kind of response. */
 const [OK, NULL, EOF, ERROR] = [0x00, 0xfb, 0xfe, 0xff];
 
 export class MysqlClient implements SqlSession {
@@ -26,7 +26,7 @@ export class MysqlClient implements SqlSession {
   static open(address: Address, signal: AbortSignal): Promise<MysqlClient> {
     return MessageClient.open(address, lengthOf, signal, async (messages) => {
       const client = new MysqlClient(messages);
-      await client.#body(); // what the server can do
+      await client.#body(); // Skip the server's handshake packet.
       const login = Buffer.alloc(32);
       login.writeUInt32LE(CAPABILITIES, 0);
       login.writeUInt32LE(2 ** 24, 4);
@@ -43,7 +43,7 @@ export class MysqlClient implements SqlSession {
     const first = await this.#body();
     if (first[0] === OK) return { rows: [], changed: new Fields(first.subarray(1)).number() };
     const columns = new Fields(first).number();
-    for (let i = 0; i <= columns; i++) await this.#body(); // their descriptions, and an end
+    for (let i = 0; i <= columns; i++) await this.#body(); // Skip the column definitions and the EOF packet.
     const rows: (string | null)[][] = [];
     for (;;) {
       const row = await this.#body();
@@ -66,7 +66,7 @@ export class MysqlClient implements SqlSession {
     this.#messages.send(Buffer.concat([head, body]));
   }
 
-  /** The next message without its head. Rejects with an `SqlError` where it is one. */
+  /** Returns the body of the next packet. Rejects with an `SqlError` for an error packet. */
   async #body(): Promise<Buffer> {
     const body = (await this.#messages.next()).subarray(HEAD);
     if (body[0] !== ERROR) return body;
@@ -83,7 +83,7 @@ function lengthOf(bytes: Buffer): number | undefined {
   return bytes.length < HEAD ? undefined : HEAD + bytes.readUIntLE(0, 3);
 }
 
-/** Numbers and texts with their lengths before them. */
+/** Reads length-encoded integers and strings. */
 class Fields {
   readonly #bytes: Buffer;
   #at = 0;
@@ -95,7 +95,7 @@ class Fields {
   number(): number {
     const first = this.#bytes[this.#at++] as number;
     if (first < NULL) return first;
-    const width = { 0xfc: 2, 0xfd: 3 }[first] ?? 6; // of eight bytes the last two are 0
+    const width = { 0xfc: 2, 0xfd: 3 }[first] ?? 6; // Only six of the eight bytes are read, since the last two are 0.
     const value = this.#bytes.readUIntLE(this.#at, width);
     this.#at += first === EOF ? 8 : width;
     return value;

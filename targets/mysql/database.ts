@@ -43,7 +43,7 @@ export function dropDatabase(nodes: readonly NodeInfo[], signal: AbortSignal): P
   );
 }
 
-/** `settings` are assignments to session variables. */
+/** Connects a client. `settings` are assignments to session variables. */
 export async function connectMysql(
   node: NodeInfo,
   level: string,

@@ -1,12 +1,12 @@
 /**
- * As much of PostgreSQL's protocol as a test needs: one session that is let in without a password, simple
- * queries. See "Frontend/Backend Protocol" in its documentation.
+ * A minimal PostgreSQL client: one session with trust authentication and simple queries. See "Frontend/Backend
+ * Protocol" in PostgreSQL's documentation.
  */
 import type { Address } from '../../src/harness/cluster/testbed/network.ts';
 import { MessageClient } from '../shared/message-client.ts';
 import { SqlError, type SqlAnswer, type SqlSession } from '../sql/operations.ts';
 
-const VERSION = 196_608; // 3.0
+const VERSION = 196_608; // This is protocol version 3.0.
 
 export class PostgresClient implements SqlSession {
   readonly closed: Promise<void>;
@@ -17,7 +17,7 @@ export class PostgresClient implements SqlSession {
     this.closed = messages.closed;
   }
 
-  /** As the user `postgres`. Rejects where the server wants a password, or does not let anybody in yet. */
+  /** Connects as the user `postgres`. Rejects if the server requires a password or is not accepting connections yet. */
   static open(address: Address, signal: AbortSignal): Promise<PostgresClient> {
     return MessageClient.open(address, lengthOf, signal, async (messages) => {
       const client = new PostgresClient(messages);
@@ -44,19 +44,19 @@ export class PostgresClient implements SqlSession {
     this.#messages.close();
   }
 
-  /** All until the server is ready for the next query. */
+  /** Reads messages until the server is ready for the next query. */
   async #answer(): Promise<SqlAnswer> {
     const rows: (string | null)[][] = [];
     let changed = 0;
     let error: SqlError | undefined;
     for (;;) {
       const message = await this.#messages.next().catch((lost: Error) => {
-        throw error ?? lost; // A server that shuts down says so, and hangs up.
+        throw error ?? lost; // A server that is shutting down sends an error and then closes the connection.
       });
       const type = String.fromCharCode(message[0] as number);
       const body = message.subarray(5);
       if (type === 'R' && body.readInt32BE(0) !== 0)
-        throw new SqlError('28000', 'the server asks for a password');
+        throw new SqlError('28000', 'the server requires a password');
       if (type === 'D') rows.push(rowOf(body));
       if (type === 'C') changed = Number(/(\d+)\0$/.exec(body.toString())?.[1] ?? 0);
       if (type === 'E') error = errorOf(body);
@@ -82,7 +82,7 @@ function rowOf(body: Buffer): (string | null)[] {
   });
 }
 
-/** Fields with a letter each: C is the SQLSTATE, M the message. */
+/** Parses an ErrorResponse, in which field C is the SQLSTATE and M is the message. */
 function errorOf(body: Buffer): SqlError {
   const fields = body.toString().split('\0');
   const field = (letter: string): string =>

@@ -6,7 +6,7 @@ import { MessageClient } from './message-client.ts';
 const open: Server[] = [];
 afterEach(() => open.splice(0).forEach((server) => server.close()));
 
-/** Messages of one byte for their length, and so many more. */
+/** Frames messages as a one-byte length followed by the payload. */
 const lengthOf = (bytes: Buffer): number | undefined =>
   bytes.length === 0 ? undefined : 1 + (bytes[0] as number);
 
@@ -25,7 +25,7 @@ async function connected(): Promise<[MessageClient, Socket]> {
   return [client, ((await accepted) as [Socket])[0]];
 }
 
-test('messages are whole, however the bytes came', async () => {
+test('reassembles messages for any chunking', async () => {
   const [client, socket] = await connected();
   const first = client.next();
   socket.write(Buffer.from([2, 7]));
@@ -36,7 +36,7 @@ test('messages are whole, however the bytes came', async () => {
   client.close();
 });
 
-test('who waits when the connection is lost is told, and who asks later', async () => {
+test('rejects pending and later reads when the connection is lost', async () => {
   const [client, socket] = await connected();
   const waiting = client.next();
   socket.destroy();

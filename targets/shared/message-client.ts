@@ -1,17 +1,17 @@
 /**
- * One connection of a protocol whose messages tell their length: they are taken one by one, in the order in
- * which they came. A connection that is lost stays lost.
+ * A connection for protocols with length-prefixed messages. Messages are read one at a time in order, and it never
+ * reconnects.
  */
 import type { Socket } from 'node:net';
 import { Unavailable } from '../../src/base/operation.ts';
 import type { Address } from '../../src/harness/cluster/testbed/network.ts';
 import { closedIfLate, openSocket } from '../../src/harness/target/open-socket.ts';
 
-/** Bytes of the first message, its head included; undefined: more of the head must come first. */
+/** Returns the length of the first message including its header, or undefined if the header is incomplete. */
 export type LengthOf = (bytes: Buffer) => number | undefined;
 
 export class MessageClient {
-  /** Resolves when the connection is gone. */
+  /** Resolves when the connection has closed. */
   readonly closed: Promise<void>;
   readonly #socket: Socket;
   readonly #lengthOf: LengthOf;
@@ -34,8 +34,8 @@ export class MessageClient {
   }
 
   /**
-   * Connects, and lets `greet` make a session of it. Rejects if nobody answers, if `greet` fails or if
-   * `signal` aborts first; later it ends nothing.
+   * Connects and runs `handshake`. Rejects if connecting or the handshake fails, or if `signal` aborts first. The
+   * signal has no effect afterwards.
    */
   static async open<T>(
     address: Address,
@@ -52,7 +52,7 @@ export class MessageClient {
     this.#socket.write(bytes);
   }
 
-  /** The next message. Rejects when the connection is lost before it came. */
+  /** Returns the next message. Rejects if the connection is lost first. */
   next(): Promise<Buffer> {
     const message = this.#messages.shift();
     if (message !== undefined) return Promise.resolve(message);

@@ -11,7 +11,7 @@ const DIALECT = {
   begin: 'BEGIN',
 };
 
-/** Answers by the first word of a statement; what is said is kept. */
+/** A mock session that responds by the first word of a statement and records the statements. */
 function session(
   answers: Readonly<Record<string, Partial<SqlAnswer> | Error>>,
 ): SqlSession & { readonly said: string[] } {
@@ -37,7 +37,7 @@ function ask(sql: SqlSession, op: Op): Promise<Outcome> {
 
 const write: Op = { f: 'write', key: 1, value: 5 };
 
-test('registers are numbers, lists have a comma behind each element', async () => {
+test('stores registers as numbers and lists with a comma after each element', async () => {
   const read: Op = { f: 'read', key: 1, value: null };
   expect(await ask(session({ SELECT: { rows: [['7']] } }), read)).toEqual({ type: 'ok', value: 7 });
   expect(await ask(session({ SELECT: { rows: [['7,9,']] } }), read)).toMatchObject({
@@ -46,7 +46,7 @@ test('registers are numbers, lists have a comma behind each element', async () =
   expect(await ask(session({}), read)).toMatchObject({ value: null });
 });
 
-test('a transaction is one, and answers with what it read', async () => {
+test('runs a txn as one transaction and returns its reads', async () => {
   const sql = session({ SELECT: { rows: [['1,']] } });
   const value = [
     ['r', 3, null],
@@ -67,12 +67,12 @@ test('a transaction is one, and answers with what it read', async () => {
   ]);
 });
 
-test('an append does not tell how long the list is', async () => {
+test("does not report the list's length for an append", async () => {
   const append: Op = { f: 'append', key: 1, value: 5 };
   expect(await ask(session({}), append)).toEqual({ type: 'ok', value: 5 });
 });
 
-test('a compare-and-set that changed no row found another value', async () => {
+test('reports a mismatch if a compare-and-set changes no row', async () => {
   const sql = session({ UPDATE: { changed: 0 } });
   const outcome = await ask(sql, { f: 'cas', key: 1, value: [1, 2] });
   expect(outcome).toEqual({ type: 'fail', error: 'mismatch' });
@@ -111,7 +111,7 @@ describe('errors', () => {
     expect(sql.said.at(-1)).toBe('(closed)');
   });
 
-  test('a conflict at ROLLBACK keeps the session open', async () => {
+  test('keeps the session open after a conflict at ROLLBACK', async () => {
     const sql = session({ UPDATE: { changed: 0 }, ROLLBACK: new SqlError('40001', 'deadlock') });
     expect(await ask(sql, { f: 'cas', key: 1, value: [1, 2] })).toMatchObject({
       error: 'mismatch',
@@ -119,7 +119,7 @@ describe('errors', () => {
     expect(sql.said.at(-1)).toBe('ROLLBACK');
   });
 
-  test('a failed ROLLBACK closes the session, so that no later BEGIN commits the transaction', async () => {
+  test('closes the session after a failed ROLLBACK, so that no later BEGIN commits the transaction', async () => {
     const notReady = new SqlError('08S01', 'WSREP has not yet prepared node for application use');
     const sql = session({ INSERT: notReady, ROLLBACK: notReady });
     expect(await ask(sql, write)).toMatchObject({ type: 'fail' });

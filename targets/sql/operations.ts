@@ -1,6 +1,6 @@
 /**
- * Operations in SQL, on a table `(id varchar(99) primary key, val text)`. A register holds a number. A list holds its
- * elements with a comma after each, so that an append needs no read.
+ * Implements the operations in SQL, on a table `(id varchar(99) primary key, val text)`. A register holds a number. A
+ * list holds its elements with a comma after each, so that an append needs no read.
  */
 import {
   Definite,

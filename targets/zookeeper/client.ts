@@ -119,7 +119,7 @@ export class ZooKeeper {
     this.#send([number, type, ...fields]);
     for (;;) {
       const message = await this.#messages.next();
-      if (message.readInt32BE(4) !== number) continue; // of a ping
+      if (message.readInt32BE(4) !== number) continue; // Skip the response to a ping.
       const code = message.readInt32BE(HEAD - 4);
       if (code !== 0) throw serverError(code);
       return message.subarray(HEAD);
@@ -135,7 +135,9 @@ function lengthOf(bytes: Buffer): number | undefined {
   return bytes.length < 4 ? undefined : 4 + bytes.readInt32BE(0);
 }
 
-/** Numbers are ints, bigints longs; texts and buffers have their length before them. */
+/**
+ * Encodes a field in Jute format: a number as an int, a bigint as a long, and a string or buffer with a length prefix.
+ */
 function encode(field: Field): Buffer {
   if (typeof field === 'boolean') return Buffer.from([field ? 1 : 0]);
   const head = Buffer.alloc(typeof field === 'bigint' ? 8 : 4);

@@ -1,6 +1,6 @@
 /**
- * Ctrl-C while something is being set up: what was begun is taken down first, then the process ends by the signal
- * that it got. A second signal ends it at once.
+ * Handles Ctrl-C during set-up. The first signal rolls back the work done so far and then terminates the process with
+ * that signal. A second signal terminates it immediately.
  */
 import { UserError } from '../../base/user-error.ts';
 
@@ -8,13 +8,13 @@ const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 export interface Cancel {
   readonly signal: AbortSignal;
-  /** Which signal came; undefined: none. */
+  /** The signal that was received, if any. */
   readonly by: NodeJS.Signals | undefined;
   /** Stops handling the signals. */
   release(): void;
 }
 
-/** From now on signals abort instead of ending the process. */
+/** Installs handlers that abort the returned signal instead of terminating the process. */
 export function cancelOnSignals(): Cancel {
   const abort = new AbortController();
   let by: NodeJS.Signals | undefined;
@@ -23,8 +23,8 @@ export function cancelOnSignals(): Cancel {
   };
   const stop = (signal: NodeJS.Signals): void => {
     by = signal;
-    // Not at once: libraries that restore the terminal end the process themselves as soon as they find
-    // that nobody else listens.
+    // The handlers are removed later, because libraries that restore the terminal exit the process as soon as they see
+    // no other listener.
     setImmediate(release);
     abort.abort(new UserError(`stopped by ${signal}.`));
   };
@@ -38,12 +38,12 @@ export function cancelOnSignals(): Cancel {
   };
 }
 
-/** Rethrows what was thrown, unless a signal was the cause: then the process ends by that signal. */
+/** Rethrows the error or, if a signal caused it, terminates the process with that signal. */
 export async function endBySignal(cancel: Cancel, error: unknown): Promise<never> {
   if (cancel.by === undefined) throw error;
   process.stderr.write(`${(cancel.signal.reason as Error).message}\n`);
   cancel.release();
   process.kill(process.pid, cancel.by);
-  // Its delivery takes a turn of the event loop.
+  // The signal is delivered on a later turn of the event loop.
   return new Promise(() => setTimeout(() => {}, 1_000));
 }

@@ -1,12 +1,12 @@
 /**
- * Shared by `hermes cluster up|join|leave|replace|reset`: shows a change that takes a while, and on Ctrl-C says what
- * state it is in.
+ * The base class of `hermes cluster up|join|leave|replace|reset`. It shows progress and, on Ctrl-C, reports the state
+ * in which the operation was left.
  */
 import type { Watch } from './members.ts';
 import { HermesCommand } from '../hermes-command.ts';
 
 export abstract class ChangeCommand extends HermesCommand {
-  /** Runs the change and prints its lines. Returns the rest of its result. */
+  /** Runs the operation, prints its `lines` and returns the rest of its result. */
   protected async show<T extends { readonly lines: readonly string[] }>(
     title: string,
     change: (watch: Watch) => Promise<T>,

@@ -1,4 +1,4 @@
-/** What `hermes cluster up` is to start: our replicas as they were asked for, or a system of others. */
+/** Selects the system that `hermes cluster up` starts: the built-in store or an external target. */
 import { UserError } from '../../base/user-error.ts';
 import type { PlaceSettings } from '../../harness/cluster/runtimes.ts';
 import { clusterDir, FILES } from '../../harness/cluster/state/state-folder.ts';
@@ -11,12 +11,12 @@ import { loadTarget } from '../../harness/plan/user-modules.ts';
 import { bugNamed } from '../../kv/protocols/bug-named.ts';
 
 export interface TargetWish {
-  /** Name of the cluster. */
+  /** The cluster name. */
   readonly name: string;
   readonly mode: string | undefined;
   readonly runtime: string;
   readonly place: PlaceSettings;
-  /** A system of others. The fields from `protocol` on are for our own replicas. */
+  /** The name or path of an external target. The fields from `protocol` onward apply only to the built-in store. */
   readonly target: string | undefined;
   readonly bin: string | undefined;
   readonly args: readonly string[] | undefined;
@@ -27,7 +27,7 @@ export interface TargetWish {
   readonly trace: boolean;
 }
 
-/** Throws a `UserError` for an unknown name. */
+/** Resolves the options to a target. Throws a `UserError` for an unknown name. */
 export async function chosenTarget(wish: TargetWish): Promise<Target> {
   return wish.target === undefined ? ownTarget(wish) : othersTarget(wish.target, wish);
 }
@@ -45,7 +45,7 @@ function ownTarget({ name, timeScale, trace, verbose, ...wish }: TargetWish): Ta
   const { mode } = planMode(wish.mode, { modes: protocol.modes ?? [], system: protocol.name });
   const scale = Number(timeScale);
   if (!(scale > 0) || !Number.isFinite(scale))
-    throw new UserError(`--time-scale ${timeScale} is no positive number.`);
+    throw new UserError(`Invalid --time-scale "${timeScale}": expected a positive number.`);
   const bugs = wish.bugs.map((bug) => bugNamed(protocol, bug));
   return replicaTarget({
     protocol: protocol.name,

@@ -1,4 +1,4 @@
-/** A running cluster as its holder and its nodes describe it: what `hermes cluster status` prints. */
+/** Collects the status of a running cluster from its supervisor and its nodes. */
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import type { Fault } from '../../harness/nemesis/fault.ts';
@@ -12,15 +12,15 @@ import { statusOf } from '../../harness/cluster/supervisor/with-holder.ts';
 
 export interface NodeReport {
   readonly name: NodeName;
-  /** `host:port` where clients dial. */
+  /** The `host:port` that clients connect to. */
   readonly address: string;
   /**
-   * The state that the node reports. `silent`: it did not answer; `running`: nodes of this system report none. The
-   * holder knows of `down`, `paused`, `left` (the node has left, and its program was ended) and `gone` (its machine
-   * is gone).
+   * The state that the node reports, or `silent` if it did not respond, or `running` if the target has no status call.
+   * The supervisor supplies `down`, `paused`, `left` (the node left and its process was stopped) and `gone` (its host
+   * is lost).
    */
   readonly state: NodeStatus['state'] | 'silent' | 'running' | 'gone';
-  /** The other machine on which it runs; absent: this one. */
+  /** The remote host of the node. It is omitted for a local node. */
   readonly host?: string;
   readonly pid: number | null;
   readonly starts: number;
@@ -31,28 +31,30 @@ export interface NodeReport {
 export interface ClusterReport {
   readonly name: string;
   readonly runtime: string;
-  /** Other machines on which the nodes run; absent: this one. */
+  /** The remote hosts of the nodes. It is omitted for a local cluster. */
   readonly hosts?: readonly string[];
-  /** The protocol of our replicas, or the name of another system. */
+  /** The protocol of the built-in store, or the name of an external system. */
   readonly protocol: string;
-  /** The chosen mode; absent: the system's first. */
+  /** The selected mode. It is omitted for the default mode. */
   readonly mode?: string;
-  /** `hermes`: our replicas, whatever their protocol; they speak RESP. */
+  /** The value `hermes` stands for the built-in store, which speaks RESP under every protocol. */
   readonly system: 'hermes' | 'module' | 'other';
   readonly links: string;
   readonly upMs: number;
   readonly nodes: readonly NodeReport[];
-  /** The latest view that a node reports; absent: no node reports one. */
+  /** The latest view reported by any node. */
   readonly view?: View;
-  /** Who proposes views, as most nodes say; null: nobody; absent: the system has no such role. */
+  /**
+   * The leader according to most nodes. It is null if there is no leader, and omitted if the system has no such role.
+   */
   readonly leader?: NodeName | null;
-  /** The nodes with which the cluster began. Some may be gone. Where nodes vote on views, it is these. */
+  /** The initial members, including any that were removed since. Only these nodes vote on views. */
   readonly founders: readonly NodeName[];
-  /** Faults that are on now. */
+  /** The active faults. */
   readonly faults: readonly Fault[];
 }
 
-/** Asks every node that runs. */
+/** Queries every running node and builds the cluster's report. */
 export async function clusterReport(description: Description): Promise<ClusterReport> {
   const target = await targetOfSpec(description.target);
   const { name, runtime, links, startedAt, faults, founders } = description;
@@ -77,11 +79,11 @@ export async function clusterReport(description: Description): Promise<ClusterRe
 }
 
 function membershipOf(
-  said: readonly (NodeStatus | undefined)[],
+  statuses: readonly (NodeStatus | undefined)[],
 ): Pick<ClusterReport, 'view' | 'leader'> {
-  const newest = latest(said);
+  const newest = latest(statuses);
   if (newest?.leader === undefined) return {};
-  const leader = mostNamed(said.map((status) => status?.leader));
+  const leader = mostNamed(statuses.map((status) => status?.leader));
   return { view: viewOf(newest), leader: leader === undefined ? null : nodeName(leader) };
 }
 

@@ -1,4 +1,4 @@
-/** `hermes cluster down`. */
+/** Implements `hermes cluster down`. */
 import { UserError } from '../../base/user-error.ts';
 import { sweepDead } from '../../harness/cluster/docker/sweep.ts';
 import { stateRoot } from '../../harness/cluster/state/state-folder.ts';
@@ -12,14 +12,14 @@ import { inTime } from '../../harness/cluster/in-time.ts';
 
 export interface Stopped {
   readonly name: string;
-  /** What could not be removed. */
+  /** The resources that could not be removed. */
   readonly left: readonly string[];
 }
 
-/** In ms. Containers on a busy engine far away take their time. */
+/** The timeout is generous because removing containers on a busy remote engine is slow. */
 const WITHIN_MS = 60_000;
 
-/** Stops one cluster, or removes what it left. Throws a `UserError` if there is none of that name. */
+/** Stops a cluster, or cleans up after it if it crashed. Throws a `UserError` if no cluster has this name. */
 export async function downOne(name: string): Promise<Stopped> {
   const holder = await findHolder(name);
   if (holder !== undefined) return down(holder);
@@ -27,7 +27,7 @@ export async function downOne(name: string): Promise<Stopped> {
   return swept ?? down(await holderOf(name));
 }
 
-/** Stops every cluster of this user, and removes what dead ones left. */
+/** Stops all of this user's clusters and cleans up after crashed ones. */
 export async function downAll(): Promise<Stopped[]> {
   const running = await listClusters();
   const stopped = await Promise.all(
@@ -40,7 +40,7 @@ export async function downAll(): Promise<Stopped[]> {
   return [...stopped, ...(await sweepDead(({ dir }) => dir.startsWith(root)))];
 }
 
-/** Resolves when the holder has ended, and with it all that it held. */
+/** Resolves when the supervisor has released its resources and exited. */
 async function down(holder: HolderClient): Promise<Stopped> {
   const { name } = holder;
   const ended = async (): Promise<Stopped> => {
@@ -50,8 +50,8 @@ async function down(holder: HolderClient): Promise<Stopped> {
   };
   const late = (): Error =>
     new UserError(
-      `cluster ${name} is not down after ${WITHIN_MS / 1000} s, and goes on ending.`,
-      'See what is left of it: hermes cluster status',
+      `cluster ${name} is still shutting down after ${WITHIN_MS / 1000} s.`,
+      'Check its progress with: hermes cluster status',
     );
   return inTime(WITHIN_MS, ended(), late);
 }

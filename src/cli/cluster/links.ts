@@ -1,4 +1,4 @@
-/** `hermes cluster partition|fault|heal`: what each does, and what it says. */
+/** Implements `hermes cluster partition|fault|heal`. */
 import { UserError } from '../../base/user-error.ts';
 import { faultText } from '../../harness/nemesis/fault-text.ts';
 import type { FaultReport } from '../../harness/nemesis/fault.ts';
@@ -20,7 +20,7 @@ export interface Told {
   readonly lines: readonly string[];
 }
 
-/** Cuts groups from each other. */
+/** Partitions the network between the groups of nodes in `words`. */
 export async function partitionNodes(cluster: string, words: readonly string[]): Promise<Told> {
   return withHolder(cluster, async (holder, { nodes, capabilities }) => {
     const names = nodes.map(({ name }) => name);
@@ -30,22 +30,22 @@ export async function partitionNodes(cluster: string, words: readonly string[]):
     const report = await inflict(holder, fault);
     const lines = [
       `#${report.id} ${faultText(fault, names)}`,
-      `  end it: hermes cluster heal${nameFlag(cluster)}`,
+      `  to heal it: hermes cluster heal${nameFlag(cluster)}`,
     ];
     return { report, lines };
   });
 }
 
 export interface FaultFlags {
-  /** `name=number` each. */
+  /** The fault's parameters, each as `name=number`. */
   readonly set: readonly string[];
-  /** How long, in seconds; undefined: until it is healed. */
+  /** The duration in seconds. By default the fault lasts until it is healed. */
   readonly seconds: string | undefined;
-  /** Undefined: a new one each time. */
+  /** By default a new seed is used each time. */
   readonly seed: string | undefined;
 }
 
-/** Applies a fault; with `seconds` waits, ends it, and reports what it did. */
+/** Injects a fault. If `seconds` is set, waits that long, heals the fault and reports its effect. */
 export async function applyFault(
   cluster: string,
   words: readonly string[],
@@ -54,7 +54,10 @@ export async function applyFault(
 ): Promise<{ report: FaultReport }> {
   const [text, ...rest] = words;
   if (text === undefined)
-    throw new UserError('name the fault.', 'For example: hermes cluster fault messages:lose');
+    throw new UserError(
+      'missing the fault to inject.',
+      'For example: hermes cluster fault messages:lose',
+    );
   const seconds = secondsOf(flags.seconds);
   return withHolder(cluster, async (holder, { nodes, capabilities }) => {
     const names = nodes.map(({ name }) => name);
@@ -73,24 +76,24 @@ export async function applyFault(
     if (seconds === undefined) {
       const { connectionsReset } = report.counters;
       if (fault.kind === 'member')
-        print(`  ${report.nodes.join(' ') || 'nobody'}: ${effectText(report)}`);
+        print(`  ${report.nodes.join(' ') || 'no nodes'}: ${effectText(report)}`);
       if (connectionsReset !== undefined) print(`  ${effectText(report)}`);
-      else print(`  end it: hermes cluster heal${nameFlag(cluster)}`);
+      else print(`  to heal it: hermes cluster heal${nameFlag(cluster)}`);
       return { report };
     }
     await new Promise((resolve) => setTimeout(resolve, seconds * 1000));
     const last = await holder.call('undo', { id: report.id });
-    print(`#${last.id} is over: ${effectText(last)}`);
+    print(`#${last.id} healed: ${effectText(last)}`);
     return { report: last };
   });
 }
 
 function refuseUnable(capabilities: Capabilities, what: keyof Capabilities): void {
   const able = capabilities[what];
-  if (able !== true) throw new UserError(`${what} cannot be done to this cluster: ${able}.`);
+  if (able !== true) throw new UserError(`this cluster does not support ${what} faults: ${able}.`);
 }
 
-/** Ends the faults with these numbers, or all but kills. */
+/** Heals the faults with the given ids or, if none are given, all faults except kills. */
 export async function healFaults(
   cluster: string,
   words: readonly string[],
@@ -99,18 +102,21 @@ export async function healFaults(
     const ids = words.map((word) => Number(word.replace(/^#/, '')));
     for (const [i, id] of ids.entries())
       if (!faults.some((fault) => fault.id === id))
-        throw new UserError(`no fault ${words[i]} is on.`, 'hermes cluster status lists them.');
+        throw new UserError(
+          `fault ${words[i]} is not active.`,
+          'List the active faults with: hermes cluster status',
+        );
     const chosen = faults.filter(({ id, kind }) =>
       ids.length > 0 ? ids.includes(id) : kind !== 'kill',
     );
     const healed = await Promise.all(chosen.map(({ id }) => holder.call('undo', { id })));
     const lines = healed.map((report) =>
       report.left === true
-        ? `#${report.id} could not be undone, ${report.error} (again: hermes cluster heal ${report.id}${nameFlag(cluster)})`
-        : `#${report.id} is over: ${report.error ?? effectText(report)}`,
+        ? `#${report.id} could not be healed: ${report.error} (to retry: hermes cluster heal ${report.id}${nameFlag(cluster)})`
+        : `#${report.id} healed: ${report.error ?? effectText(report)}`,
     );
     const dead = faults.filter((fault) => fault.kind === 'kill' && !chosen.includes(fault));
-    if (healed.length === 0) lines.push('no fault is on');
+    if (healed.length === 0) lines.push('no active faults');
     if (dead.length > 0) {
       const names = dead.flatMap(({ nodes }) => (nodes === 'leader' ? [] : nodes)).join(' ');
       lines.push(`  still down: ${names} (hermes cluster restart ${names}${nameFlag(cluster)})`);
@@ -124,7 +130,10 @@ function paramsOf(texts: readonly string[]): Record<string, number> {
     texts.map((text) => {
       const [, name, value] = /^(\w+)=(-?\d+(?:\.\d+)?)$/.exec(text) ?? [];
       if (name === undefined)
-        throw new UserError(`--set ${text}: not a parameter.`, 'For example: --set percent=30');
+        throw new UserError(
+          `Invalid --set "${text}": expected NAME=NUMBER.`,
+          'For example: --set percent=30',
+        );
       return [name, Number(value)];
     }),
   );
@@ -134,6 +143,6 @@ function secondsOf(text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   const seconds = Number(text);
   if (text.trim() === '' || !(seconds >= 0) || seconds > 86_400)
-    throw new UserError(`--for ${text}: not a number of seconds.`);
+    throw new UserError(`Invalid --for "${text}": expected a number of seconds from 0 to 86400.`);
   return seconds;
 }

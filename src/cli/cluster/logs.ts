@@ -1,4 +1,4 @@
-/** `hermes cluster logs`: the ends of the nodes' logs, and what is added to them. */
+/** Implements `hermes cluster logs`. */
 import { open } from 'node:fs/promises';
 import type { NodeName } from '../../base/operation.ts';
 import { chosenNodes } from '../../harness/cluster/supervisor/faults.ts';
@@ -11,11 +11,11 @@ export interface NodeLog {
   readonly node: NodeName;
   readonly file: string;
   readonly lines: readonly string[];
-  /** Length of the file when it was read, in bytes. */
+  /** The size of the file when it was read. */
   readonly bytes: number;
 }
 
-/** The last lines of one node's log, or of all. Throws a `UserError` on an unknown name. */
+/** Returns the last lines of one node's log, or of every node's. Throws a `UserError` for an unknown node. */
 export async function lastLogs(
   cluster: string,
   node: NodeName | undefined,
@@ -34,7 +34,7 @@ export async function lastLogs(
   );
 }
 
-/** Calls `onLine` with each line that is added, until the files are gone. */
+/** Calls `onLine` for each appended line until a log file is deleted. */
 export async function followLogs(
   logs: readonly NodeLog[],
   onLine: (node: NodeName, line: string) => void,
@@ -54,7 +54,10 @@ export async function followLogs(
   }
 }
 
-/** A file from an offset on (negative: from its end). `bytes`: its length; −1: there is none. */
+/**
+ * Reads a file from `offset`, which counts from the end if negative. `bytes` is the file's size, or -1 if it does not
+ * exist.
+ */
 async function readFrom(file: string, offset: number): Promise<{ text: string; bytes: number }> {
   const handle = await open(file, 'r').catch(() => undefined);
   if (handle === undefined) return { text: '', bytes: -1 };

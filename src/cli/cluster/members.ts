@@ -1,4 +1,4 @@
-/** `hermes cluster join|leave|replace`: what each does, and what it says. */
+/** Implements `hermes cluster join|leave|replace`. */
 import { duration, plural } from '../../base/figures.ts';
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
@@ -17,21 +17,19 @@ import {
   withHolder,
 } from '../../harness/cluster/supervisor/with-holder.ts';
 
-/** Time between two looks at a node that joins, in ms. */
 const LOOK_MS = 100;
-/** How long to wait for a node that makes no progress, in ms. */
+/** How long to wait for a node that makes no progress. */
 const STUCK_MS = 15_000;
 
-/** How a caller follows a change, and ends it early. */
+/** Lets a caller follow the progress of a membership change and cancel it. */
 export interface Watch {
-  /** `detail` changes often, and is only shown. */
+  /** Reports the current step. `detail` is for display only and may change often. */
   readonly onPhase: (phase: string, detail?: string) => void;
-  /** Called with what remains unfinished if the change is ended now, and how to go on. */
+  /** Reports what would be left unfinished if the change were cancelled now, and how to continue. */
   readonly onState: (text: string) => void;
   readonly signal: AbortSignal;
 }
 
-/** The result of a change. */
 export interface Changed {
   readonly node: NodeName;
   readonly epoch: number;
@@ -40,7 +38,7 @@ export interface Changed {
   readonly lines: readonly string[];
 }
 
-/** A brand-new node, or the one that is named and is no member now, becomes a member. */
+/** Adds a new node to the cluster or, if `name` is given, rejoins that node. */
 export async function joinNode(
   cluster: string,
   name: NodeName | undefined,
@@ -49,7 +47,7 @@ export async function joinNode(
   return withHolder(cluster, async (holder, description) => {
     const began = performance.now();
     const { founders } = description;
-    watch.onPhase('starting its program');
+    watch.onPhase('starting the node');
     const target = await changeableTarget(description.target);
     const node =
       name === undefined
@@ -64,12 +62,14 @@ export async function joinNode(
       `✔ ${node.name} has joined: ${viewText(viewOf(status))}   ${plural(keys, 'key')}   ${address}   ${duration(ms)}`,
     ];
     if (status.acceptors !== undefined && !founders.includes(node.name))
-      lines.push(`  it holds all data; on views decide ${founders.join(' ')}, as before`);
+      lines.push(
+        `  it stores all data but does not vote on views; the voters are still ${founders.join(' ')}`,
+      );
     return { ...changed(node.name, status, ms, lines), address, keys };
   });
 }
 
-/** The node with this name. Its program runs when this returns. */
+/** Returns the named node, after starting it if it is down. */
 async function known(
   holder: HolderClient,
   { nodes }: Description,
@@ -79,19 +79,22 @@ async function known(
   const node = nodes.find((each) => each.name === name);
   if (node === undefined) {
     throw new UserError(
-      `there is no node ${name}.`,
-      `Nodes: ${nodes.map((each) => each.name).join(', ')}. Without --node a brand-new one joins.`,
+      `unknown node ${name}.`,
+      `Nodes: ${nodes.map((each) => each.name).join(', ')}. Omit --node to add a new one.`,
     );
   }
   if (node.state === 'paused')
-    throw new UserError(`${name} is paused.`, `Let it go on: hermes cluster resume ${name}`);
+    throw new UserError(`${name} is paused.`, `Resume it with: hermes cluster resume ${name}`);
   if (node.state === 'down') await startAgain(holder, name);
   else if ((await statusOf(target, node))?.state === 'serving')
-    throw new UserError(`${name} is a member already.`, 'hermes cluster status shows the view.');
+    throw new UserError(
+      `${name} is already a member.`,
+      'List the members with: hermes cluster status',
+    );
   return node;
 }
 
-/** Starts the program of a node that is down, however it ended. */
+/** Restarts a node that is down, whether it was killed or exited on its own. */
 export async function startAgain(holder: HolderClient, name: NodeName): Promise<void> {
   const ended = await relieve(holder, 'kill', name);
   const failed = ended.find(({ error }) => error !== undefined);
@@ -99,7 +102,7 @@ export async function startAgain(holder: HolderClient, name: NodeName): Promise<
   if (ended.length === 0) await holder.call('restart', { node: name });
 }
 
-/** Resolves when the node serves as a member. Throws a `UserError` that says what it waits for. */
+/** Resolves when the node is serving as a member. Throws a `UserError` with the reason if the join stalls. */
 async function untilMember(
   target: ChangeableTarget,
   node: NodeInfo,
@@ -108,7 +111,7 @@ async function untilMember(
 ): Promise<NodeStatus> {
   const stop = new AbortController();
   const either = AbortSignal.any([signal, stop.signal]);
-  let reason = 'no answer';
+  let reason = 'no response';
   let joined = false;
   const asking = (async () => {
     while (!either.aborted && !joined) {
@@ -138,7 +141,7 @@ async function untilMember(
   }
 }
 
-/** A text that changes as long as the node makes progress. */
+/** Returns a string that changes whenever the node makes progress. */
 function markOf(status: NodeStatus | undefined): string {
   return status === undefined
     ? ''
@@ -148,7 +151,7 @@ function markOf(status: NodeStatus | undefined): string {
 function phaseOf(status: NodeStatus | undefined): string {
   switch (status?.state) {
     case undefined:
-      return 'waiting for its first answer';
+      return 'waiting for the node to respond';
     case 'joining':
       return 'copying the data';
     case 'no-lease':
@@ -156,7 +159,7 @@ function phaseOf(status: NodeStatus | undefined): string {
     case 'serving':
       return 'serving';
     default:
-      return 'waiting for a view that takes it in';
+      return 'waiting for a view that includes the node';
   }
 }
 
@@ -164,18 +167,18 @@ function notJoined(name: NodeName, cluster: string, reason: string, lost: boolea
   const flag = nameFlag(cluster);
   return lost
     ? new UserError(
-        `${name} cannot join: nobody holds the data any more (LOST).`,
-        `Start anew with an empty store: hermes cluster reset${flag}`,
+        `${name} cannot join: no node has the data any longer (LOST).`,
+        `Restart with an empty store: hermes cluster reset${flag}`,
       )
     : new UserError(`${name} has not joined: ${reason}.`, goesOn(name, cluster));
 }
 
 function goesOn(name: NodeName, cluster: string): string {
   const flag = nameFlag(cluster);
-  return `${name} runs and goes on joining. Look: hermes cluster status${flag}. Take it back: hermes cluster leave ${name}${flag}`;
+  return `${name} is running and still trying to join. To check: hermes cluster status${flag}. To cancel: hermes cluster leave ${name}${flag}`;
 }
 
-/** Lets a member leave in good order, and ends its program. The program of an acceptor ends only with `stop`. */
+/** Removes a member gracefully and stops its process. An acceptor's process is stopped only if `stop` is set. */
 export async function leaveNode(
   cluster: string,
   name: NodeName,
@@ -188,22 +191,22 @@ export async function leaveNode(
     const target = await changeableTarget(description.target);
     if (node.state !== 'running') {
       throw new UserError(
-        `${name} is ${node.state}: it cannot leave in good order.`,
+        `${name} is ${node.state}, so it cannot leave gracefully.`,
         node.state === 'paused'
-          ? `Let it go on: hermes cluster resume ${name}${nameFlag(cluster)}`
-          : `The others take it out of the view by themselves. To put another in its place: hermes cluster replace ${name}${nameFlag(cluster)}`,
+          ? `Resume it with: hermes cluster resume ${name}${nameFlag(cluster)}`
+          : `The other nodes remove it from the view automatically. To replace it: hermes cluster replace ${name}${nameFlag(cluster)}`,
       );
     }
-    onPhase('waiting for a view without it');
+    onPhase('waiting for a view without the node');
     onState(
-      `${name} goes on leaving. Look: hermes cluster status${nameFlag(cluster)}. Take it back: hermes cluster join --node ${name}${nameFlag(cluster)}`,
+      `${name} is still leaving. To check: hermes cluster status${nameFlag(cluster)}. To cancel: hermes cluster join --node ${name}${nameFlag(cluster)}`,
     );
     const late = AbortSignal.any([signal, AbortSignal.timeout(STUCK_MS)]);
     await target.members.leave(node, late).catch((error: Error) => {
       if (signal.aborted) throw signal.reason;
       throw new UserError(
         `${name} has not left: ${error.message}.`,
-        `Look: hermes cluster status${nameFlag(cluster)}`,
+        `Check the cluster with: hermes cluster status${nameFlag(cluster)}`,
       );
     });
     const votes = description.founders.includes(name);
@@ -216,16 +219,16 @@ export async function leaveNode(
     const lines = [
       `✔ ${name} has left${status === undefined ? '' : `: ${viewText(viewOf(status))}`}   ${duration(ms)}`,
       stopped
-        ? `  its program has ended; it comes back with: ${back}`
-        : `  its program goes on, since it is one of those who decide on views (end it too: --stop); it comes back with: ${back}`,
+        ? `  its process has stopped; to rejoin: ${back}`
+        : `  its process keeps running because it votes on views (use --stop to stop it); to rejoin: ${back}`,
     ];
     return { ...changed(name, status, ms, lines), stopped };
   });
 }
 
 /**
- * A brand-new node takes the place of one that is gone for good. One that still serves leaves in good
- * order, after the new one has joined; then all that it has is removed.
+ * Replaces a node with a new one. If the old node is still running, it leaves gracefully after the new one has joined.
+ * Its process and data are then removed.
  */
 export async function replaceNode(
   cluster: string,
@@ -241,7 +244,7 @@ export async function replaceNode(
     refuseLastMajority(name, founders, gone, cluster);
     watch.onPhase('starting a new node');
     const node = await holder.call('add', {});
-    watch.onState(`${goesOn(node.name, cluster)}. ${name} is as it was`);
+    watch.onState(`${goesOn(node.name, cluster)}. ${name} is unchanged`);
     await untilMember(target, node, cluster, watch);
     watch.onPhase(`waiting for a view without ${name}`);
     const late = AbortSignal.any([watch.signal, AbortSignal.timeout(STUCK_MS)]);
@@ -250,7 +253,7 @@ export async function replaceNode(
     const status = await untilWithout(() => statusOf(target, node), old, late);
     const ms = Math.round(performance.now() - began);
     const lines = [
-      `✔ ${node.name} has taken the place of ${name}${status === undefined ? '' : `: ${viewText(viewOf(status))}`}   ${node.host}:${node.port}   ${duration(ms)}`,
+      `✔ ${node.name} has replaced ${name}${status === undefined ? '' : `: ${viewText(viewOf(status))}`}   ${node.host}:${node.port}   ${duration(ms)}`,
     ];
     const lost = [...gone, ...(founders.includes(name) ? [name] : [])];
     if (lost.length > 0) lines.push(`  ${acceptorsText(founders, lost)}`);
@@ -259,7 +262,10 @@ export async function replaceNode(
   });
 }
 
-/** Without a majority of the nodes with which the cluster began, no view could ever be decided again. */
+/**
+ * Rejects a removal that would leave fewer than a majority of the initial members, since no view could be committed
+ * afterwards.
+ */
 function refuseLastMajority(
   name: NodeName,
   founders: readonly NodeName[],
@@ -269,12 +275,12 @@ function refuseLastMajority(
   const left = founders.length - gone.length - 1;
   if (!founders.includes(name) || left >= majorityOf(founders)) return;
   throw new UserError(
-    `without ${name} only ${left} of the ${founders.length} nodes of the start would be left, too few to decide on a view ever again.`,
-    `Let it come back on its own disk: hermes cluster restart ${name}${nameFlag(cluster)}`,
+    `removing ${name} would leave ${left} of ${founders.length} voters and lose quorum permanently.`,
+    `Restart it on its existing disk instead: hermes cluster restart ${name}${nameFlag(cluster)}`,
   );
 }
 
-/** The node's status, as soon as it knows a view without the old node. */
+/** Polls a node until its view no longer contains `old`, and returns its status. */
 async function untilWithout(
   ask: () => Promise<NodeStatus | undefined>,
   old: NodeInfo,

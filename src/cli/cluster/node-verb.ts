@@ -1,14 +1,14 @@
-/** Shared by `hermes cluster kill|pause|resume|restart`: node names, one call, its lines. */
+/** The base class of `hermes cluster kill|pause|resume|restart`, which all take a list of nodes. */
 import { HermesCommand } from '../hermes-command.ts';
 import { Flags } from '../oclif.ts';
 
 export abstract class NodeVerb extends HermesCommand {
   static override strict = false;
   static override flags = {
-    name: Flags.string({ summary: 'name of the cluster', default: 'default' }),
+    name: Flags.string({ summary: 'cluster name', default: 'default' }),
   };
 
-  /** What it does to the nodes. */
+  /** The function in `nodes.ts` that implements the command. */
   protected abstract readonly act: 'killNodes' | 'pauseNodes' | 'restartNodes' | 'resumeNodes';
 
   async run(): Promise<object> {

@@ -1,4 +1,4 @@
-/** `hermes cluster kill|pause|resume|restart`: what each does to a list of nodes, and what it says. */
+/** Implements `hermes cluster kill|pause|resume|restart`. */
 import { plural } from '../../base/figures.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -18,18 +18,18 @@ import { nameFlag } from './status-text.ts';
 import { majorityOf, transferText } from './view-text.ts';
 import { nodeOf, withHolder } from '../../harness/cluster/supervisor/with-holder.ts';
 
-/** The nodes that were changed, and the lines to print. */
+/** The affected nodes and the lines to print. */
 export interface Done {
   readonly nodes: readonly NodeName[];
   readonly lines: readonly string[];
 }
 
 const ANSWER_WITHIN_MS = 30_000;
-/** How long to wait until a restarted node serves, in ms. */
+/** How long to wait for a restarted node to start serving. */
 const SERVE_WITHIN_MS = 5_000;
 const LOOK_MS = 50;
 
-/** Runs `act` for each of the nodes that were named. Throws a `UserError` if none was. */
+/** Runs `act` on each named node. Throws a `UserError` if no node is named. */
 async function withNodes(
   cluster: string,
   words: readonly string[],
@@ -40,7 +40,10 @@ async function withNodes(
     const names = nodes.map(({ name }) => name);
     const chosen = chosenNodes(words, names);
     if (chosen.length === 0)
-      throw new UserError('name the nodes.', `Nodes of this cluster: ${names.join(', ')}.`);
+      throw new UserError(
+        'expected at least one node.',
+        `Nodes of this cluster: ${names.join(', ')}.`,
+      );
     const lines = await Promise.all(chosen.map((node) => act(holder, node)));
     const more = after(await holder.call('describe', {}), chosen);
     return { nodes: chosen, lines: [...lines, ...more] };
@@ -54,29 +57,29 @@ export async function killNodes(cluster: string, words: readonly string[]): Prom
     async (holder, node) => {
       const report = await inflict(holder, lastingFault({ kind: 'kill', nodes: [node] }));
       return report.bitten
-        ? `${node} is dead, and what it held in memory with it`
-        : `${node} was down already`;
+        ? `${node} was killed and lost its in-memory state`
+        : `${node} was already down`;
     },
     (description, nodes) => {
       const again = `hermes cluster restart ${nodes.join(' ')}${nameFlag(cluster)}`;
-      return [`  ${prospect(description)}`, `  start again: ${again}`];
+      return [`  ${prospect(description)}`, `  to restart: ${again}`];
     },
   );
 }
 
-/** What the rest of the cluster does without the killed nodes. */
+/** Describes how the rest of the cluster will behave without the killed nodes. */
 function prospect({ nodes, founders, target }: Description): string {
   const up = nodes.filter(({ state }) => state === 'running').map(({ name }) => name);
-  if (up.length === 0) return 'nobody is left: all data is lost';
+  if (up.length === 0) return 'no nodes are left: all data is lost';
   const protocol = loadProtocol(nameOfSpec(target));
   if (protocol === undefined) return `up: ${up.join(' ')}`;
   const deciding = founders.filter((node) => up.includes(node));
   const need = majorityOf(founders);
   if (deciding.length < need)
-    return `${up.join(' ')} will refuse everything until ${need} of ${founders.join(' ')} are up again`;
+    return `${up.join(' ')} will reject all requests until ${need} of ${founders.join(' ')} are up again`;
   return protocol.members === undefined
-    ? 'the others go on without it'
-    : 'the others go on once a view without it is decided, in about half a second';
+    ? 'the other nodes continue without it'
+    : 'the other nodes continue once they have removed it from the view, in about half a second';
 }
 
 export async function pauseNodes(cluster: string, words: readonly string[]): Promise<Done> {
@@ -85,10 +88,11 @@ export async function pauseNodes(cluster: string, words: readonly string[]): Pro
     words,
     async (holder, node) => {
       const report = await inflict(holder, lastingFault({ kind: 'pause', nodes: [node] }));
-      if (!report.bitten) throw new UserError(`${node} could not be stopped: it does not run.`);
+      if (!report.bitten)
+        throw new UserError(`${node} cannot be paused because it is not running.`);
       return `${node} is paused`;
     },
-    (_, nodes) => [`  go on: hermes cluster resume ${nodes.join(' ')}${nameFlag(cluster)}`],
+    (_, nodes) => [`  to resume: hermes cluster resume ${nodes.join(' ')}${nameFlag(cluster)}`],
   );
 }
 
@@ -97,7 +101,7 @@ export async function resumeNodes(cluster: string, words: readonly string[]): Pr
     const reports = await relieve(holder, 'pause', node);
     if (reports.length === 0) throw new UserError(`${node} is not paused.`);
     const ms = Math.max(...reports.map(({ counters }) => counters['stoppedMs'] ?? 0));
-    return `${node} goes on after ${(ms / 1000).toFixed(1)} s`;
+    return `${node} resumed after ${(ms / 1000).toFixed(1)} s`;
   });
 }
 
@@ -106,16 +110,16 @@ export async function restartNodes(cluster: string, words: readonly string[]): P
     const { state } = nodeOf(await holder.call('describe', {}), node);
     if (state !== 'down') {
       throw new UserError(
-        `${node} runs already.`,
-        `To lose what it holds: hermes cluster kill ${node}${nameFlag(cluster)}`,
+        `${node} is already running.`,
+        `To restart it, kill it first: hermes cluster kill ${node}${nameFlag(cluster)}`,
       );
     }
     await startAgain(holder, node);
-    return `${node} runs again${await standing(holder, node, cluster)}`;
+    return `${node} restarted${await standing(holder, node, cluster)}`;
   });
 }
 
-/** The state of a restarted node, which first gets a moment to begin serving. */
+/** Waits briefly for a restarted node to start serving, and describes its state. */
 async function standing(holder: HolderClient, name: NodeName, cluster: string): Promise<string> {
   const description = await holder.call('describe', {});
   const target = await targetOfSpec(description.target);
@@ -125,8 +129,8 @@ async function standing(holder: HolderClient, name: NodeName, cluster: string): 
     await untilAnswers(target, node, AbortSignal.timeout(ANSWER_WITHIN_MS));
   } catch (error) {
     throw new UserError(
-      `${name} runs, and did not answer within ${ANSWER_WITHIN_MS / 1000} s.`,
-      `${(error as Error).message}. Its log: hermes cluster logs ${name}${nameFlag(cluster)}`,
+      `${name} is running but did not respond within ${ANSWER_WITHIN_MS / 1000} s.`,
+      `${(error as Error).message}. See its log: hermes cluster logs ${name}${nameFlag(cluster)}`,
     );
   }
   const end = performance.now() + SERVE_WITHIN_MS;
@@ -136,14 +140,14 @@ async function standing(holder: HolderClient, name: NodeName, cluster: string): 
     const { state, incarnation, epoch } = status;
     if (state === 'serving') {
       const view = epoch === 0 ? '' : ` in view ${epoch}`;
-      return `, incarnation ${incarnation}: serves${view}, with ${plural(status.keys['all'] ?? 0, 'key')}`;
+      return `, incarnation ${incarnation}: serving${view} with ${plural(status.keys['all'] ?? 0, 'key')}`;
     }
     if (state === 'left')
-      return `, incarnation ${incarnation}: it has left; hermes cluster join --node ${name}${nameFlag(cluster)}`;
+      return `, incarnation ${incarnation}: it has left the cluster; to rejoin: hermes cluster join --node ${name}${nameFlag(cluster)}`;
     if (state === 'lost')
-      return `: nobody holds the data any more (LOST); hermes cluster reset${nameFlag(cluster)}`;
+      return `: no node has the data any longer (LOST); to start over: hermes cluster reset${nameFlag(cluster)}`;
     if (performance.now() > end)
-      return `, incarnation ${incarnation}; it does not serve yet (${transferText(status) || state}); watch it: hermes cluster status --watch${nameFlag(cluster)}`;
+      return `, incarnation ${incarnation}: not serving yet (${transferText(status) || state}); to follow it: hermes cluster status --watch${nameFlag(cluster)}`;
     await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
   }
 }

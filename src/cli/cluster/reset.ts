@@ -1,9 +1,9 @@
 /**
- * `hermes cluster reset`: repairs what a new view cannot.
+ * Implements `hermes cluster reset`, which recovers from failures that a view change cannot repair.
  *
- * One node: it lost its disk, and with it the promises on views that it made as an acceptor. It gets its vote back.
- * The whole cluster: all members lost their memory, or a majority of acceptors lost their disks. It starts anew, with
- * no data.
+ * Resetting a node restores the vote of an acceptor that lost its disk, and with it its promises. Resetting the cluster
+ * starts it again without data, after all members have lost their memory or a majority of acceptors have lost their
+ * disks.
  */
 import { count, duration } from '../../base/figures.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
@@ -22,11 +22,11 @@ import {
 
 const READY_WITHIN_MS = 60_000;
 
-/** What a reset of the whole cluster would do, to be shown before the user agrees. */
+/** The consequences of resetting the whole cluster, shown in the confirmation prompt. */
 export interface ResetOutlook {
-  /** Number of keys that are served now and would be lost. */
+  /** The number of keys that are currently served and would be lost. */
   readonly keys: number;
-  /** What would be lost, in one sentence. */
+  /** A sentence that describes what would be lost. */
   readonly risk: string;
 }
 
@@ -48,15 +48,21 @@ function outlookOf(
   if (serving.length > 0)
     return { keys, risk: `it serves ${count(keys)} keys, and all of them will be lost` };
   if (said.some((status) => status?.state === 'lost'))
-    return { keys, risk: 'its data is lost already (LOST): it starts anew with an empty store' };
+    return {
+      keys,
+      risk: 'its data is already lost (LOST), and it will restart with an empty store',
+    };
   if (votes < majorityOf(founders)) {
     const need = majorityOf(founders);
     return {
       keys,
-      risk: `no majority of ${founders.join(' ')} decides on views now (${votes} of them, ${need} needed); what members still hold in memory will be lost for good, though they may only be waiting for nodes that are down`,
+      risk: `the voters ${founders.join(' ')} have no quorum (${votes} available, ${need} needed); any data still in memory will be lost permanently, although the cluster may only be waiting for nodes that are down`,
     };
   }
-  return { keys, risk: 'it does not serve now, but may again; what members hold will be lost' };
+  return {
+    keys,
+    risk: 'it is not serving now but may recover; any data that its members hold will be lost',
+  };
 }
 
 export interface ResetDone {
@@ -66,8 +72,8 @@ export interface ResetDone {
 }
 
 /**
- * Starts the whole cluster anew, without data. It gets a new identity, so that nothing left of the old cluster can
- * take part.
+ * Restarts the whole cluster without data. The cluster gets a new identity, so that no node of the old one can take
+ * part.
  */
 export async function resetCluster(
   cluster: string,
@@ -76,30 +82,32 @@ export async function resetCluster(
   return withHolder(cluster, async (holder, description) => {
     const began = performance.now();
     const target = await changeableTarget(description.target);
-    onPhase('ending all nodes, starting them with empty folders');
-    onState('the old data is gone; if it does not serve: hermes cluster reset --yes');
+    onPhase('restarting all nodes with empty data directories');
+    onState(
+      'the old data is deleted; if the cluster does not start serving, run: hermes cluster reset --yes',
+    );
     await Promise.all(description.faults.map(({ id }) => holder.call('undo', { id })));
     const infos = await holder.call('refound', {});
-    onPhase('waiting until all serve');
+    onPhase('waiting for all nodes to serve');
     const late = AbortSignal.any([signal, AbortSignal.timeout(READY_WITHIN_MS)]);
     await Promise.all(infos.map((info) => untilReady(target, info, late))).catch((error: Error) => {
       if (signal.aborted) throw signal.reason;
       throw new UserError(
-        `cluster ${cluster} does not serve: ${error.message}.`,
-        `hermes cluster logs${nameFlag(cluster)} shows why.`,
+        `cluster ${cluster} is not serving: ${error.message}.`,
+        `See the logs: hermes cluster logs${nameFlag(cluster)}`,
       );
     });
     const ms = Math.round(performance.now() - began);
     const nodes = infos.map(({ name }) => name);
     const lines = [
-      `✔ cluster ${cluster} serves again, with an EMPTY store: everything it held is gone   ${duration(ms)}`,
-      `  ${nodes.join(' ')} are a new cluster; it is they who decide on views from now on`,
+      `✔ cluster ${cluster} is serving again with an EMPTY store; all previous data is deleted   ${duration(ms)}`,
+      `  ${nodes.join(' ')} form a new cluster and are now its voters`,
     ];
     return { nodes, ms, lines };
   });
 }
 
-/** Lets a node that lost its disk vote on views again. */
+/** Restores the vote of a node that lost its disk. */
 export async function resetNode(
   cluster: string,
   name: NodeName,
@@ -113,31 +121,31 @@ export async function resetNode(
     const status = await statusOf(target, node);
     if (status === undefined) {
       throw new UserError(
-        `${name} does not answer.`,
+        `${name} is not responding.`,
         node.state === 'down'
           ? `Start it first: hermes cluster restart ${name}${nameFlag(cluster)}`
-          : `hermes cluster logs ${name}${nameFlag(cluster)} shows why.`,
+          : `See its log: hermes cluster logs ${name}${nameFlag(cluster)}`,
       );
     }
     if (status.vote === 'yes')
       throw new UserError(
-        `${name} has its part in decisions: nothing is to be mended.`,
-        `To start the whole cluster anew, empty: hermes cluster reset${nameFlag(cluster)}`,
+        `${name} still has its vote, so there is nothing to repair.`,
+        `To restart the whole cluster with an empty store: hermes cluster reset${nameFlag(cluster)}`,
       );
     if (target.members.mend === undefined)
-      throw new UserError(`a node of ${target.name} cannot be mended.`);
-    onPhase('asking it to take part in decisions again');
+      throw new UserError(`${target.name} does not support repairing a node.`);
+    onPhase("restoring the node's vote");
     await target.members.mend(node, signal).catch((error: Error) => {
       throw new UserError(
-        `${name} cannot take part in decisions again: ${error.message}.`,
-        `hermes cluster status${nameFlag(cluster)} shows who does.`,
+        `cannot restore the vote of ${name}: ${error.message}.`,
+        `List the voters with: hermes cluster status${nameFlag(cluster)}`,
       );
     });
     const ms = Math.round(performance.now() - began);
     const lines = [
-      `✔ ${name} takes part in decisions again   ${duration(ms)}`,
-      '  what it promised before it lost its disk is forgotten; that is safe since all of it concerned views before the one that took it in again',
-      '  it would not be if the folder of another node was copied to it, or an old copy put back: then reset the whole cluster',
+      `✔ ${name} can vote again   ${duration(ms)}`,
+      '  its earlier promises were lost with its disk; this is safe because they all predate the view in which it rejoined',
+      '  it is not safe if its data directory was copied from another node or restored from a backup; in that case, reset the whole cluster',
     ];
     return { nodes: [name], ms, lines };
   });
@@ -146,7 +154,7 @@ export async function resetNode(
 function refuseStranger({ founders }: Description, name: NodeName): void {
   if (founders.includes(name)) return;
   throw new UserError(
-    `${name} joined later and has no part in decisions on views: nothing is to be mended.`,
-    `These have: ${founders.join(', ')}.`,
+    `${name} is not an initial member and has no vote, so there is nothing to repair.`,
+    `The voters are ${founders.join(', ')}.`,
   );
 }

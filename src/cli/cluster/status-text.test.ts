@@ -41,7 +41,7 @@ const report = (upMs: number, frames: number): ClusterReport => ({
   ],
 });
 
-test('a line per node, in columns that exist, then what is broken', () => {
+test('prints one row per node, omits empty columns and lists the active faults', () => {
   expect(statusText(report(181_000, 1_602), report(180_000, 1_000))).toBe(
     [
       'cluster big · hermes · process · up 3 m',
@@ -50,12 +50,12 @@ test('a line per node, in columns that exist, then what is broken', () => {
       '  n2    paused   127.0.0.1:7102  –      –       –          –       –',
       '  faults',
       '    #7 pause one {n2}',
-      '    end them: hermes cluster heal --name big',
+      '    to heal them: hermes cluster heal --name big',
     ].join('\n'),
   );
 });
 
-test('a protocol without views tells its own facts', () => {
+test('shows protocol-specific details for a protocol without views', () => {
   const now = report(181_000, 1_602);
   const nodes = now.nodes.map((node) => ({
     ...node,
@@ -68,7 +68,7 @@ test('a protocol without views tells its own facts', () => {
   expect(first).toContain('term 3, commit 120  10,000');
 });
 
-test('what matters least is left out on a narrow terminal, and an epoch that the view tells', () => {
+test('drops low-priority columns on a narrow terminal, and the epoch if it matches the view', () => {
   const now = { ...report(181_000, 1_602), view: { epoch: 4, members: ['n1', 'n2'], copying: [] } };
   const titles = (width?: number): string | undefined =>
     statusText(now, report(180_000, 1_000), width).split('\n')[2];
@@ -78,7 +78,7 @@ test('what matters least is left out on a narrow terminal, and an epoch that the
   expect(titles(10)).toBe('  node');
 });
 
-test('the view, who decides on it, and who copies, is mute, or has lost everything', () => {
+test('shows the view, the voters, and nodes that are copying data, cannot vote or have lost their data', () => {
   const one = report(1_000, 5);
   const [n1] = one.nodes as [ClusterReport['nodes'][number]];
   const copying = { ...status(5), transfer: { keys: 25_000, of: 100_000 } };
@@ -95,22 +95,22 @@ test('the view, who decides on it, and who copies, is mute, or has lost everythi
       { ...n1, name: 'n4', state: 'joining', status: copying },
     ],
   }).split('\n');
-  expect(text[1]).toBe(
-    '  view 7 {n1 n2 | copying n4} · leader n1 · decided by n1 n2 n3 (gone: n3)',
-  );
+  expect(text[1]).toBe('  view 7 {n1 n2 | copying n4} · leader n1 · voters n1 n2 n3 (removed: n3)');
   expect(text.slice(-2)).toEqual([
-    '  n4 copies the data  ██████░░░░░░░░░░░░░░░░░░ 25 %  25,000 of 100,000 keys',
-    '  n2 lost its disk and has no part in decisions: hermes cluster reset n2 --name big',
+    '  n4 is copying the data  ██████░░░░░░░░░░░░░░░░░░ 25 %  25,000 of 100,000 keys',
+    '  n2 lost its disk and cannot vote; to repair it: hermes cluster reset n2 --name big',
   ]);
   const lost = statusText({ ...one, faults: [], nodes: [{ ...n1, state: 'lost' }] });
-  expect(lost).toContain('nobody holds the data any more: hermes cluster reset --name big');
+  expect(lost).toContain(
+    'no node has the data any longer; to restart with an empty store: hermes cluster reset --name big',
+  );
 });
 
-test('without an earlier look there is no rate', () => {
+test('omits the message rate without a previous sample', () => {
   expect(statusText(report(1_000, 5))).not.toContain('msgs/s');
 });
 
-test('durations and names', () => {
+test('formats durations and the --name flag', () => {
   expect([0, 59_400, 61_000, 7_500_000].map(duration)).toEqual(['0 s', '59 s', '1 m', '2 h 5 m']);
   expect([nameFlag('default'), nameFlag('x')]).toEqual(['', ' --name x']);
 });

@@ -1,4 +1,4 @@
-/** The table of `hermes cluster status`. */
+/** Formats the output of `hermes cluster status`. */
 import { count } from '../../base/figures.ts';
 import { loadProtocol } from '../../kv/protocols/protocols.ts';
 import type { NodeStatus } from '../../base/operation.ts';
@@ -8,8 +8,8 @@ import type { ClusterReport, NodeReport } from './cluster-status.ts';
 import { transferText, viewText } from './view-text.ts';
 
 /**
- * One cluster: a headline, a line per node, the faults that are on.
- * @param width columns of the terminal: what matters least is left out of a table that is wider
+ * Formats one cluster as a headline, a row per node and a list of active faults.
+ * @param width The terminal width. Low-priority columns are dropped until the table fits.
  */
 export function statusText(
   report: ClusterReport,
@@ -31,49 +31,51 @@ export function statusText(
     lines.push(
       '  faults',
       ...report.faults.map((fault) => `    #${fault.id} ${faultText(fault, names)}`),
-      `    end them: hermes cluster heal${nameFlag(name)}`,
+      `    to heal them: hermes cluster heal${nameFlag(name)}`,
     );
   }
   return lines.join('\n');
 }
 
-/** The view, and who decides on the next one. */
+/** Formats the current view, the leader and the voters. */
 function membershipLines({ view, leader, founders, nodes, protocol }: ClusterReport): string[] {
   if (view === undefined) return [];
   const gone = founders.filter((founder) => !nodes.some(({ name }) => name === founder));
-  // If a log on disk names the members, the members themselves decide.
+  // When membership is stored in a durable log, the members are the voters, so they are not listed twice.
   const isLogged = loadProtocol(protocol)?.survives.data === 'disk';
-  const deciding = `decided by ${founders.join(' ')}${gone.length === 0 ? '' : ` (gone: ${gone.join(' ')})`}`;
-  const words = [viewText(view), `leader ${leader ?? 'nobody'}`, ...(isLogged ? [] : [deciding])];
+  const deciding = `voters ${founders.join(' ')}${gone.length === 0 ? '' : ` (removed: ${gone.join(' ')})`}`;
+  const words = [viewText(view), `leader ${leader ?? 'none'}`, ...(isLogged ? [] : [deciding])];
   return [`  ${words.join(' · ')}`];
 }
 
-/** Remarks on nodes that do not fit into a column. */
+/** Returns notes on node states that do not fit in a column. */
 function remarks({ nodes, name }: ClusterReport): string[] {
   const flag = nameFlag(name);
   const copying = nodes.flatMap(({ name: node, status }) => {
     const text = status === undefined ? '' : transferText(status);
-    return text === '' ? [] : [`  ${node} copies the data  ${text}`];
+    return text === '' ? [] : [`  ${node} is copying the data  ${text}`];
   });
   const silent = nodes.flatMap(({ name: node, status }) =>
     status?.vote === 'lost'
       ? [
-          `  ${node} lost its disk and has no part in decisions: hermes cluster reset ${node}${flag}`,
+          `  ${node} lost its disk and cannot vote; to repair it: hermes cluster reset ${node}${flag}`,
         ]
       : [],
   );
   const lost = nodes.some(({ state }) => state === 'lost')
-    ? [`  nobody holds the data any more: hermes cluster reset${flag} starts anew, empty`]
+    ? [
+        `  no node has the data any longer; to restart with an empty store: hermes cluster reset${flag}`,
+      ]
     : [];
   return [...copying, ...silent, ...lost];
 }
 
-/** ` --name x`, for lines that people can paste. */
+/** Returns the `--name` flag to append to a suggested command, or nothing for the default cluster. */
 export function nameFlag(name: string): string {
   return name === 'default' ? '' : ` --name ${name}`;
 }
 
-/** On a narrow terminal, the columns with the lowest `matters` are left out first. */
+/** On a narrow terminal, the columns with the lowest priority are dropped first. */
 const COLUMNS = [
   { key: 'node', title: 'node', matters: 9 },
   { key: 'state', title: 'state', matters: 8 },
@@ -83,7 +85,7 @@ const COLUMNS = [
   { key: 'facts', title: 'protocol', matters: 6 },
   { key: 'lease', title: 'lease', matters: 2 },
   { key: 'keys', title: 'keys', matters: 5 },
-  { key: 'others', title: 'not valid', matters: 4 },
+  { key: 'others', title: 'pending keys', matters: 4 },
   { key: 'rate', title: 'msgs/s', matters: 3 },
   { key: 'memory', title: 'memory', matters: 1 },
 ] as const;
@@ -91,7 +93,7 @@ const COLUMNS = [
 type Column = (typeof COLUMNS)[number];
 type Row = Partial<Record<Column['key'], string>>;
 
-/** The columns that have something to say. The epoch does only if a node has another one than the view above. */
+/** Selects the columns that have a value. The epoch is shown only if a node's differs from that of the view. */
 function columnsOf(rows: readonly Row[], { view }: ClusterReport): Column[] {
   return COLUMNS.filter(({ key }) =>
     rows.some((each) => {
@@ -120,7 +122,7 @@ function row(node: NodeReport, rate: number | undefined): Row {
   };
 }
 
-/** Keys that are not simply valid, by state: `I 12, W 3`. */
+/** Counts the keys that are not in the valid state, by state. */
 function otherStates(status: NodeStatus): string {
   const words = Object.entries(status.keys).filter(
     ([state, keys]) => !['V', 'all', 'present'].includes(state) && keys > 0,
@@ -130,7 +132,7 @@ function otherStates(status: NodeStatus): string {
     : words.map(([state, keys]) => `${state} ${count(keys)}`).join(', ');
 }
 
-/** Protocol messages sent and received in a second, between two looks. */
+/** Returns the protocol messages sent and received per second between two samples. */
 function rateOf(node: NodeReport, now: ClusterReport, before?: ClusterReport): number | undefined {
   const old = before?.nodes.find(({ name }) => name === node.name)?.status;
   const { status } = node;
@@ -143,7 +145,7 @@ function messages({ counters }: NodeStatus): number {
   return (counters['framesSent'] ?? 0) + (counters['framesReceived'] ?? 0);
 }
 
-/** Puts columns two blanks apart. Those that matter least are left out until the table fits. */
+/** Formats a table with two spaces between columns, dropping low-priority columns until it fits. */
 function table(rows: readonly Row[], columns: readonly Column[], width: number): string[] {
   const words = [
     columns.map(({ title }) => title),
@@ -167,7 +169,7 @@ function table(rows: readonly Row[], columns: readonly Column[], width: number):
   );
 }
 
-/** `42 s`, `3 m`, `2 h 5 m`. */
+/** Formats a duration as `42 s`, `3 m` or `2 h 5 m`. */
 export function duration(ms: number): string {
   const seconds = Math.round(ms / 1000);
   if (seconds < 60) return `${seconds} s`;

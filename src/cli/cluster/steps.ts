@@ -1,16 +1,13 @@
-/**
- * Shows on stderr how something is set up. On a terminal this is one line with a spinner that names the present step
- * and disappears at the end; otherwise a plain line for each step.
- */
+/** Shows set-up progress on stderr. */
 import { DefaultRenderer, Listr, ListrLogger, ProcessOutput } from 'listr2';
 
-/** Called when a step begins, and again when its detail has changed. */
+/** Called when a step begins, and again whenever its detail changes. */
 export type OnPhase = (phase: string, detail?: string) => void;
 
-/** Without a terminal, the detail of a step is printed at most once in this time. */
+/** Without a terminal, this is the minimum interval between two updates of a step's detail. */
 const DETAIL_MS = 2_000;
 
-/** Runs `work`, which says when each of its steps begins. */
+/** Runs `work` and displays each step that it reports. */
 export async function showSteps<T>(
   title: string,
   work: (onPhase: OnPhase) => Promise<T>,
@@ -38,7 +35,7 @@ export async function showSteps<T>(
   return (await list.run({})).result as T;
 }
 
-/** Prints a line for each step, and now and then one for its detail. */
+/** Prints a line for each step, and periodic updates of its detail. */
 function plainSteps(title: string): OnPhase {
   let last: string | undefined;
   let toldMs = 0;

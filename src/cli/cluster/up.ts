@@ -1,4 +1,4 @@
-/** `hermes cluster up`: opens a cluster that stays, with its steps on the terminal. */
+/** Implements `hermes cluster up`. */
 import { plural } from '../../base/figures.ts';
 import { nodeName } from '../../base/node-name.ts';
 import type { System, Target } from '../../harness/target.ts';
@@ -8,7 +8,7 @@ import { findTool } from '../../harness/cluster/netns/tool.ts';
 import { clusterReport, type ClusterReport } from './cluster-status.ts';
 import { nameFlag } from './status-text.ts';
 
-/** Longer lines are broken. */
+/** Lines longer than this are wrapped. */
 const COLUMNS = 80;
 
 export interface UpRequest {
@@ -22,12 +22,15 @@ export interface UpRequest {
 }
 
 export interface UpResult extends ClusterReport {
-  /** Why this runtime was chosen. */
+  /** The reason why this runtime was chosen. */
   readonly why: string;
   readonly ms: number;
 }
 
-/** Starts the cluster. `onPhase`: called as each step begins. Throws a `UserError` that names node and step. */
+/**
+ * Starts the cluster and calls `onPhase` as each step begins. On failure, throws a `UserError` that names the node and
+ * the step.
+ */
 export async function upCluster(
   request: UpRequest,
   onPhase: (phase: string) => void,
@@ -43,7 +46,7 @@ export async function upCluster(
   return { ...(await described(system, name)), why, ms };
 }
 
-/** Where replicas run, by runtime. */
+/** Describes where each runtime runs its nodes. */
 const PLACES: Readonly<Record<string, string>> = {
   process: 'on loopback',
   netns: 'in network namespaces',
@@ -52,7 +55,7 @@ const PLACES: Readonly<Record<string, string>> = {
 
 async function described(system: System, name: string): Promise<ClusterReport> {
   const holder = await findHolder(name);
-  if (holder === undefined) throw new Error(`cluster ${name} ended as soon as it was up`);
+  if (holder === undefined) throw new Error(`cluster ${name} exited immediately after starting`);
   try {
     return await clusterReport(await holder.call('describe', {}));
   } finally {
@@ -61,7 +64,7 @@ async function described(system: System, name: string): Promise<ClusterReport> {
   }
 }
 
-/** The cluster's addresses, and lines to try next. */
+/** Formats the cluster's addresses and suggests commands to try next. */
 export function upText(result: UpResult): string {
   const { name, nodes, runtime, hosts, system, links, why, ms } = result;
   const place = hosts === undefined ? (PLACES[runtime] ?? runtime) : `on ${hosts.join(', ')}`;
@@ -78,7 +81,7 @@ export function upText(result: UpResult): string {
     lines.push(`  try   ${cli(first)} set greeting hello && ${cli(last)} get greeting`);
   } else if (system !== 'other') lines.push(`  try   hermes repl ${first.name}${flag}`);
   const then = ['hermes cluster status --watch', 'hermes cluster down'].map((line) => line + flag);
-  // Plain processes that talk directly cannot be cut off from each other.
+  // Local processes that are connected directly cannot be partitioned.
   const whole = runtime === 'process' && links === 'direct';
   if (nodes.length > 2)
     then.unshift(`hermes cluster ${whole ? 'kill n1' : 'partition n1 / n2 n3'}${flag}`);
@@ -87,7 +90,7 @@ export function upText(result: UpResult): string {
   return lines.join('\n');
 }
 
-/** Three to a line, which fit into 80 columns. */
+/** Lists the addresses three per line, which fits in 80 columns. */
 function addressLines(nodes: ClusterReport['nodes']): string[] {
   const words = nodes.map(({ name, address }) => `${name}  ${address}`);
   const lines: string[] = [];

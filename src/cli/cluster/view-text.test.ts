@@ -15,29 +15,29 @@ const status = (epoch: number, ids: readonly number[], copying: readonly number[
   counters: {},
 });
 
-test('a view, with those who copy set apart', () => {
+test('lists members that are copying data separately', () => {
   expect(viewText(viewOf(status(3, [2, 0, 10], [])))).toBe('view 3 {n1 n3 n11}');
   expect(viewText(viewOf(status(4, [0, 1, 2], [1])))).toBe('view 4 {n1 n3 | copying n2}');
 });
 
-test('the latest is the one of the highest epoch', () => {
+test('picks the status with the highest epoch as the latest', () => {
   const old = status(3, [], []);
   const late = status(9, [], []);
   expect(latest([undefined, old, late, old])).toBe(late);
   expect(latest([undefined, status(0, [], [])])).toBeUndefined();
 });
 
-test('a transfer as a bar; none before anybody knows how many keys there are', () => {
+test('shows a progress bar for a state transfer once the number of keys is known', () => {
   expect(transferText({})).toBe('');
   expect(transferText({ transfer: { keys: 0, of: 0 } })).toBe('');
   expect(transferText({ transfer: { keys: 999, of: 1000 } })).toMatch(
     /^█{24} 99 % {2}999 of 1,000/,
   );
-  // Keys that came by writes meanwhile are not counted by the source.
+  // The source's total excludes keys that were written during the transfer.
   expect(transferText({ transfer: { keys: 1200, of: 1000 } })).toContain('100 %');
 });
 
-test('majorities, and what is true when nodes of the start are gone', () => {
+test('reports the quorum and how many voters may fail after some are removed', () => {
   expect([1, 2, 3, 4, 5].map((n) => majorityOf(Array.from({ length: n })))).toEqual([
     1, 2, 2, 3, 3,
   ]);
@@ -45,5 +45,5 @@ test('majorities, and what is true when nodes of the start are gone', () => {
   expect(acceptorsText(five, ['n2'])).toContain(
     '4 of 5 are left (n1 n3 n4 n5): 1 of them may be down',
   );
-  expect(acceptorsText(five, ['n2', 'n3'])).toContain('all of them have to be up');
+  expect(acceptorsText(five, ['n2', 'n3'])).toContain('all of them must be up');
 });

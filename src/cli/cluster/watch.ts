@@ -1,15 +1,15 @@
-/** `hermes cluster status`, once or again and again. */
+/** Implements `hermes cluster status`, with and without `--watch`. */
 import { listClusters } from '../../harness/cluster/supervisor/holder-client.ts';
 import { clusterReport, type ClusterReport } from './cluster-status.ts';
 import { statusText } from './status-text.ts';
 import { withHolder } from '../../harness/cluster/supervisor/with-holder.ts';
 
-/** A single print needs two looks, this far apart, to compute rates. */
+/** Without `--watch`, rates are computed from two samples taken this far apart. */
 const GLANCE_MS = 200;
 const WATCH_MS = 1_000;
 const HOME_AND_CLEAR = '\u001B[H\u001B[J';
 
-/** Reports on one cluster, or on all. Throws a `UserError` if the named one does not run. */
+/** Returns the report of one cluster, or of all. Throws a `UserError` if the named cluster is not running. */
 export async function reports(name: string | undefined): Promise<ClusterReport[]> {
   const found =
     name === undefined
@@ -18,7 +18,7 @@ export async function reports(name: string | undefined): Promise<ClusterReport[]
   return Promise.all(found.map(clusterReport));
 }
 
-/** Prints the tables; `again`: until the clusters are gone or the process is ended. */
+/** Prints the status tables. If `repeat` is set, refreshes them until no cluster is left. */
 export async function watchReports(
   name: string | undefined,
   again: boolean,
@@ -26,7 +26,7 @@ export async function watchReports(
 ): Promise<void> {
   let before = await reports(name);
   if (before.length === 0) {
-    print('no cluster is running; start one: hermes cluster up');
+    print('no cluster is running; start one with: hermes cluster up');
     return;
   }
   const clear = again && process.stdout.isTTY && process.env['TERM'] !== 'dumb';

@@ -11,7 +11,7 @@ test('names the best runtime that works', () => {
   expect(text(['process'])).toMatch(/Ready: hermes fuzz --runtime process$/);
 });
 
-test('tells what is needed from what is only missed, and says how to mend either', () => {
+test('distinguishes required from optional features and suggests a fix for both', () => {
   const findings = [
     fails('machine', 'sockets', 'no', 'Do this.', true),
     fails('programs', 'redis-cli', 'not installed', 'Do that.'),
@@ -19,10 +19,10 @@ test('tells what is needed from what is only missed, and says how to mend either
   const text = doctorText({ ready: false, runtimes: [], findings });
   expect(text).toContain('✘ sockets         no\n                    → Do this.');
   expect(text).toContain('– redis-cli       not installed\n                    → Do that.');
-  expect(text).toMatch(/until what is marked ✘ is mended\.$/);
+  expect(text).toMatch(/until the items marked ✘ are fixed\.$/);
 });
 
-test('groups without findings have no heading, and no line is longer than a terminal', () => {
+test('omits empty groups and wraps lines to the terminal width', () => {
   const long = 'several words that go on and on, '.repeat(12);
   const text = doctorText({
     ready: true,

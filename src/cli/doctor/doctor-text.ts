@@ -1,4 +1,4 @@
-/** An examination as lines of at most 80 columns. */
+/** Formats the doctor's findings in lines of at most 80 columns. */
 import { wrap } from '../../base/wrap.ts';
 import type { Examination } from './examine.ts';
 import type { Finding } from './finding.ts';
@@ -7,10 +7,10 @@ const COLUMNS = 80;
 const NAME_COLUMNS = 16;
 const HEADINGS: Readonly<Record<Finding['group'], string>> = {
   machine: 'This machine',
-  clusters: 'Clusters of real replicas',
+  clusters: 'Cluster runtimes',
   faults: 'Faults',
-  hosts: 'Other machines',
-  programs: 'Programs beside it',
+  hosts: 'Remote hosts',
+  programs: 'Optional programs',
 };
 
 export function doctorText(examination: Examination): string {
@@ -35,7 +35,7 @@ function lines(finding: Finding): string[] {
 }
 
 function conclusion({ ready, runtimes }: Examination): string[] {
-  if (!ready) return ['Clusters cannot run here until what is marked ✘ is mended.'];
+  if (!ready) return ['Clusters cannot run here until the items marked ✘ are fixed.'];
   const best = runtimes.includes('netns') ? 'netns' : runtimes[0];
   return [`Ready: hermes fuzz --runtime ${best}`];
 }

@@ -12,7 +12,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true });
 });
 
-test('a machine that runs these tests is ready, and is left as it was', async () => {
+test('reports this machine as ready and leaves nothing behind', async () => {
   const { ready, runtimes, findings } = await examine();
   expect(ready).toBe(true);
   expect(runtimes).toContain('process');

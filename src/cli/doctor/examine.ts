@@ -1,4 +1,4 @@
-/** Everything that `hermes doctor` says of a machine. Takes about half a second; leaves nothing behind. */
+/** Runs the checks of `hermes doctor`. They take about half a second and leave nothing behind. */
 import type { Finding } from './finding.ts';
 import { examineContainers } from './containers.ts';
 import { examineHosts } from './hosts.ts';
@@ -11,17 +11,17 @@ import { examineStateFolder } from './state-folder.ts';
 const RUNTIMES = ['process', 'netns', 'docker'];
 
 export interface Examination {
-  /** True: everything is there that all clusters need. */
+  /** Whether every requirement for running a cluster is met. */
   readonly ready: boolean;
-  /** Names of the runtimes that work here. */
+  /** The runtimes that work on this machine. */
   readonly runtimes: readonly string[];
   readonly findings: readonly Finding[];
 }
 
-/** Measures. Never throws: whatever goes wrong is a finding. `hosts`: other machines to look at. */
+/** Checks this machine and the given remote hosts. Errors are reported as findings rather than thrown. */
 export async function examine(hosts: readonly string[] = []): Promise<Examination> {
   const machine = examineMachine();
-  // The disk and loopback are timed while no other examination runs.
+  // The disk and loopback checks run alone so that other checks do not distort their timings.
   const state = await examineStateFolder();
   const processes = process.platform === 'win32' ? [] : await examineProcesses();
   const [namespaces, containers, programs, others] = await Promise.all([

@@ -1,14 +1,14 @@
-/** One thing that a machine can or cannot do, as it was measured. */
+/** The result of one check of `hermes doctor`. */
 export interface Finding {
   readonly group: 'machine' | 'clusters' | 'faults' | 'hosts' | 'programs';
-  /** Short and stable: scripts read it from `--json`. */
+  /** A short, stable name. Scripts read it from the `--json` output. */
   readonly name: string;
   readonly works: boolean;
-  /** True: without it, no cluster can run on this machine. */
+  /** Whether every cluster requires this feature. */
   readonly needed: boolean;
-  /** What was measured or said, in one clause. */
+  /** A short description of what was observed. */
   readonly says: string;
-  /** What to do about it, in one sentence; absent where nothing is to be done. */
+  /** A one-sentence suggestion for fixing the problem. */
   readonly mend?: string;
 }
 

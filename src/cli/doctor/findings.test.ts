@@ -1,4 +1,4 @@
-/** What is said where something is missing: on machines that these tests do not run on. */
+/** Tests the findings for missing features by mocking machines that lack them. */
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -60,8 +60,8 @@ function finding(name: string): ReturnType<typeof examineMachine>[number] | unde
   return examineMachine().find((found) => found.name === name);
 }
 
-describe('the machine', () => {
-  test('Windows checks and simulates; its clusters run in WSL', () => {
+describe('machine', () => {
+  test('reports that clusters on Windows need WSL', () => {
     machine.platform = 'win32';
     expect(finding('system')).toMatchObject({
       works: false,
@@ -70,7 +70,7 @@ describe('the machine', () => {
     });
   });
 
-  test('macOS and WSL run clusters', () => {
+  test('accepts macOS and WSL', () => {
     machine.platform = 'darwin';
     expect(finding('system')).toMatchObject({
       works: true,
@@ -80,7 +80,7 @@ describe('the machine', () => {
     expect(finding('system')?.says).toContain('under WSL');
   });
 
-  test('one core and little memory are told, but forbid nothing', () => {
+  test('warns about a single core and low memory without failing', () => {
     Object.assign(machine, { cores: 1, memory: 2 ** 28 });
     expect(finding('cores')).toMatchObject({ works: false, needed: false });
     expect(finding('memory')).toMatchObject({
@@ -92,14 +92,14 @@ describe('the machine', () => {
 });
 
 describe('processes', () => {
-  test('a program that cannot be started', async () => {
+  test('reports a process that cannot be spawned', async () => {
     process.execPath = join(real.tools, 'nothing');
     expect(await examineProcesses()).toMatchObject([
       { name: 'process', works: false, needed: true, says: expect.stringContaining('ENOENT') },
     ]);
   });
 
-  test('a program that ends at once', async () => {
+  test('reports a process that exits immediately', async () => {
     process.execPath = program('node', 'exit 3');
     expect(await examineProcesses()).toMatchObject([
       { works: false, says: expect.stringContaining('exit 3') },
@@ -108,20 +108,20 @@ describe('processes', () => {
 });
 
 describe('programs', () => {
-  test('that are not installed', async () => {
+  test('reports programs that are not installed', async () => {
     process.env['PATH'] = real.tools;
     const [redis, faketime] = await examinePrograms();
-    // Those in the sbin folders are found whatever PATH says; it does not lie there.
+    // The sbin directories are searched regardless of PATH, but redis-cli is not installed there.
     expect(redis).toMatchObject({
       works: false,
       says: 'not installed',
       mend: expect.stringContaining('hermes repl'),
     });
-    // A library: no PATH leads to it.
+    // libfaketime is a library, so it is not looked up in PATH.
     expect(faketime).toMatchObject({ name: 'libfaketime', needed: false });
   });
 
-  test('that are there, and one that does not start', async () => {
+  test('reports installed programs, and one that fails to start', async () => {
     program('redis-cli', 'echo redis-cli 9.9');
     process.env['PATH'] = `${real.tools}:${real.path}`;
     const [redis] = await examinePrograms();
@@ -142,15 +142,18 @@ describe('containers', () => {
   };
   const all = { drop: true, loss: true, disconnect: true, netem: true, rate: true, copies: true };
 
-  test('without an engine one line says why, and what to do', async () => {
-    probe.docker = { ...none, trouble: { why: 'no Docker engine answers', mend: 'Start it.' } };
+  test('reports a missing engine in one finding, with a fix', async () => {
+    probe.docker = {
+      ...none,
+      trouble: { why: 'the Docker engine is not responding', mend: 'Start it.' },
+    };
     expect(await examineContainers()).toEqual([
       {
         group: 'clusters',
         name: 'docker',
         works: false,
         needed: false,
-        says: 'no Docker engine answers',
+        says: 'the Docker engine is not responding',
         mend: 'Start it.',
       },
     ]);
@@ -158,15 +161,19 @@ describe('containers', () => {
     expect((await examineContainers())[0]?.mend).toMatch(/docker info/);
   });
 
-  test('the engine, its image, and what it can do to packets', async () => {
+  test('reports the engine, the image and the supported packet faults', async () => {
     probe.docker = { ...none, engine: '99.1, linux/arm64, at tcp://far' };
     expect(await examineContainers()).toMatchObject([
-      { name: 'docker', works: true, says: expect.stringMatching(/99\.1.*the first run makes/) },
+      {
+        name: 'docker',
+        works: true,
+        says: expect.stringMatching(/99\.1.*the first run will build/),
+      },
     ]);
     const packets = { ...all, netem: 'the kernel has no sch_netem' };
     probe.docker = { ...none, engine: '99.1', imageReady: true, packets };
     expect(await examineContainers()).toMatchObject([
-      { works: true, says: expect.stringContaining('its image is ready') },
+      { works: true, says: expect.stringContaining('the hermes image is ready') },
       { name: 'docker-packets', works: true, says: expect.not.stringContaining('reordered') },
       { name: 'docker-netem', works: false, says: expect.stringContaining('sch_netem') },
     ]);
@@ -175,12 +182,12 @@ describe('containers', () => {
     expect((await examineContainers()).filter(({ works }) => works)).toHaveLength(1);
   });
 
-  test('what dead clusters and older versions left there', async () => {
+  test('reports leftovers from crashed clusters and older versions', async () => {
     const dead = [{ id: 'c1', name: 'mine', dir: '/d', host: 'h', objects: ['a', 'b'] }];
     probe.docker = { ...none, engine: '99.1', dead, oldImages: ['hermes:1', 'hermes:2'] };
     expect((await examineContainers()).slice(1)).toMatchObject([
       { name: 'left-c1', works: false, mend: 'hermes cluster down --name mine' },
-      { says: '2 images of older versions', mend: expect.stringContaining('hermes:1 hermes:2') },
+      { says: '2 images from older versions', mend: expect.stringContaining('hermes:1 hermes:2') },
     ]);
   });
 });
@@ -198,7 +205,7 @@ describe('namespaces', () => {
     netem: true,
   } as const;
 
-  test('where there are none, one line says so', async () => {
+  test('reports missing namespace support in one finding', async () => {
     const none = Object.fromEntries(Object.keys(all).map((name) => [name, trouble]));
     probe.answer = { privilege: null, iptables: null, abilities: none } as unknown as NetnsProbe;
     expect(await examineNamespaces()).toEqual([
@@ -213,7 +220,7 @@ describe('namespaces', () => {
     ]);
   });
 
-  test('what they cannot do is told fault by fault', async () => {
+  test('reports each unsupported fault separately', async () => {
     probe.answer = {
       privilege: 'user-namespace',
       iptables: 'iptables',
@@ -230,7 +237,7 @@ describe('namespaces', () => {
     ]);
   });
 
-  test('root is told whether others could make them too', async () => {
+  test('tells root whether unprivileged users can create namespaces too', async () => {
     probe.answer = { privilege: 'root', iptables: 'iptables', abilities: all };
     const said = async (): Promise<object | undefined> =>
       (await examineNamespaces()).find(({ name }) => name === 'user-namespaces');
@@ -240,7 +247,7 @@ describe('namespaces', () => {
     probe.others = undefined;
   });
 
-  test('without a rule that drops there is no cluster in them', async () => {
+  test('reports netns as unusable if iptables cannot drop packets', async () => {
     probe.answer = {
       privilege: 'root',
       iptables: null,
@@ -256,7 +263,7 @@ describe('namespaces', () => {
   });
 });
 
-test('a state folder that cannot be made names the way out', async () => {
+test('suggests a fix if the state directory cannot be created', async () => {
   process.env['HERMES_STATE'] = join(program('file', ''), 'state');
   expect(await examineStateFolder()).toMatchObject([
     {

@@ -1,4 +1,4 @@
-/** Examines other machines for clusters (`--hosts`). Installs nothing there: the first run does that. */
+/** Checks whether the remote hosts of `--hosts` can run nodes. Nothing is installed on them until the first run. */
 import { UserError } from '../../base/user-error.ts';
 import { askHost, type Seen } from '../../harness/cluster/hosts/look-at-hosts.ts';
 import { netnsTrouble } from '../../harness/cluster/netns/probe.ts';
@@ -12,8 +12,10 @@ async function examineHost(name: string): Promise<Finding> {
   try {
     const said = await askHost(name, true);
     if ('host' in said) return found(said);
-    const node = said.node ? 'no Node 22.13 or later, which it gets from here' : 'Node is there';
-    const text = `${said.system} on ${said.machine}, ${node}; the first run puts hermes there`;
+    const node = said.node
+      ? 'Node 22.13 or later is missing and will be copied from this machine'
+      : 'Node is installed';
+    const text = `${said.system} on ${said.machine}, ${node}; the first run will install hermes`;
     return works('hosts', name, text);
   } catch (error) {
     const { message, hint } =
@@ -28,9 +30,9 @@ function found({ host, packets }: Seen): Finding {
     return fails(
       'hosts',
       host.name,
-      `runs nodes as plain processes; no faults of packets: ${trouble.why}`,
+      `runs nodes as plain processes; packet faults are unavailable: ${trouble.why}`,
       trouble.mend,
     );
-  const by = host.netns?.sudo === true ? ', by sudo' : '';
-  return works('hosts', host.name, `runs nodes, each with a network of its own${by}`);
+  const by = host.netns?.sudo === true ? ', using sudo' : '';
+  return works('hosts', host.name, `runs each node in its own network namespace${by}`);
 }

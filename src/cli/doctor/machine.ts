@@ -1,11 +1,11 @@
-/** Examines the machine itself: system, Node, cores, memory, open files. */
+/** Checks the operating system, the Node version, cores, memory and the open file limit. */
 import { readFileSync } from 'node:fs';
 import { arch, availableParallelism, platform, release, totalmem } from 'node:os';
 import { fails, works, type Finding } from './finding.ts';
 
-/** The oldest Node on which an installed hermes runs. */
+/** The oldest Node version that hermes supports. */
 const OLDEST_NODE = '22.13';
-/** A replica takes about a dozen descriptors, a client one; a large run some hundreds. */
+/** A replica uses about a dozen file descriptors and a client uses one, so a large run needs several hundred. */
 const OPEN_FILES = 1024;
 const GB = 2 ** 30;
 
@@ -18,8 +18,8 @@ function system(): Finding {
     { linux: 'Linux', darwin: 'macOS', win32: 'Windows' }[platform() as string] ?? platform();
   const says = `${name} ${release()}, ${arch()}`;
   if (platform() === 'win32') {
-    const mend = 'Here hermes checks histories and simulates; for clusters, run it inside WSL.';
-    return fails('machine', 'system', `${says}: no clusters`, mend, true);
+    const mend = 'Checking histories and simulation work on Windows. To run clusters, use WSL.';
+    return fails('machine', 'system', `${says}: clusters are not supported`, mend, true);
   }
   const under = /microsoft/i.test(release()) ? ', under WSL' : '';
   return works('machine', 'system', says + under, true);
@@ -28,7 +28,7 @@ function system(): Finding {
 function node(): Finding {
   const says = `${process.version} at ${process.execPath}`;
   if (isRecent(process.versions.node)) return works('machine', 'node', says, true);
-  const mend = `Node ${OLDEST_NODE} or later is wanted: npm ci installs one beside hermes where it can.`;
+  const mend = `Install Node ${OLDEST_NODE} or later. Where possible, npm ci installs it alongside hermes.`;
   return fails('machine', 'node', says, mend, true);
 }
 
@@ -39,13 +39,13 @@ function isRecent(version: string): boolean {
 function cores(): Finding {
   const count = availableParallelism();
   if (count >= 2) return works('machine', 'cores', `${count}`);
-  const mend = 'Five replicas and their clients share it: expect long pauses; --nodes 3 is kinder.';
+  const mend = 'All nodes and clients share this core. Expect long pauses, or use --nodes 3.';
   return fails('machine', 'cores', 'only one', mend);
 }
 
 function memory(): Finding {
   const limit = process.constrainedMemory();
-  // 0 or a number beyond the machine's memory: no limit is set.
+  // A limit of 0, or one above the physical memory, means that no limit is set.
   const total = limit > 0 && limit < totalmem() ? limit : totalmem();
   const free = Math.min(process.availableMemory(), total);
   const says = `${(free / GB).toFixed(1)} GB available of ${(total / GB).toFixed(1)} GB`;
@@ -54,11 +54,11 @@ function memory(): Finding {
     'machine',
     'memory',
     says,
-    'Five replicas take about 400 MB: end other programs, or use --nodes 3.',
+    'Five replicas need about 400 MB. Close other programs, or use --nodes 3.',
   );
 }
 
-/** The soft limit, where the system shows it. */
+/** Checks the soft limit on open files, on systems that have /proc. */
 function openFiles(): Finding[] {
   let limits: string;
   try {

@@ -1,6 +1,6 @@
 /**
- * Can this machine run a cluster of plain processes? One is started, spoken to over loopback, stopped,
- * resumed, and ended by closing its stdin, as a replica would be.
+ * Checks whether this machine can run a cluster of plain processes. It treats a child process like a replica: starts
+ * it, talks to it over loopback, pauses and resumes it, and stops it by closing its stdin.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -10,14 +10,14 @@ import type { Readable } from 'node:stream';
 import { inTime } from '../../harness/cluster/in-time.ts';
 import { fails, works, type Finding } from './finding.ts';
 
-/** An echo server on loopback which prints its port, and ends with its stdin. */
+/** A loopback echo server that prints its port and exits when its stdin closes. */
 const ECHO = `
   const server = require('node:net').createServer((socket) => socket.setNoDelay(true).pipe(socket));
   server.listen(0, '127.0.0.1', () => console.log(server.address().port));
   process.stdin.on('end', () => process.exit(0)).resume();`;
 
 const ROUND_TRIPS = 200;
-/** How long a stopped process must stay silent, and how long a running one may take for each answer, in ms. */
+/** How long a paused process must stay silent to count as paused. */
 const SILENCE_MS = 60;
 const PATIENCE_MS = 2_000;
 
@@ -36,7 +36,7 @@ export async function examineProcesses(): Promise<Finding[]> {
     return [works('clusters', 'process', says, true), pausing(pause)];
   } catch (error) {
     const mend =
-      'A replica is a child process on 127.0.0.1: see what forbids one (a sandbox, a firewall).';
+      'Nodes are child processes that listen on 127.0.0.1. Check whether a sandbox or firewall blocks this.';
     return [fails('clusters', 'process', (error as Error).message, mend, true)];
   } finally {
     socket?.destroy();
@@ -46,30 +46,37 @@ export async function examineProcesses(): Promise<Finding[]> {
 
 function pausing(trouble: string | undefined): Finding {
   return trouble === undefined
-    ? works('faults', 'pause-kill', 'a process was stopped, resumed and ended by its pipe')
-    : fails('faults', 'pause-kill', trouble, 'Run faults on a system with POSIX signals.');
+    ? works('faults', 'pause-kill', 'processes can be paused, resumed and stopped')
+    : fails(
+        'faults',
+        'pause-kill',
+        trouble,
+        'Inject faults on a system that supports POSIX signals.',
+      );
 }
 
 async function firstLine(child: ChildProcess): Promise<string> {
   const ended = new Promise<never>((_, reject) => {
     child.on('error', reject);
-    child.on('exit', (code) => reject(new Error(`a child process ended at once (exit ${code})`)));
+    child.on('exit', (code) =>
+      reject(new Error(`a child process exited immediately (exit ${code})`)),
+    );
   });
   const lines = createInterface({ input: child.stdout as Readable });
   const line = once(lines, 'line') as Promise<[string]>;
-  const [first] = await within('a child process said nothing', Promise.race([line, ended]));
+  const [first] = await within('a child process printed nothing', Promise.race([line, ended]));
   return first;
 }
 
 async function dial(port: number): Promise<Socket> {
   const socket = connect({ port, host: '127.0.0.1', noDelay: true });
-  // Whoever waits for an answer is told by `once`, or by the time.
+  // Errors reach the caller through `once` or as a timeout.
   socket.on('error', () => {});
-  await within('nobody answered on 127.0.0.1', once(socket, 'connect'));
+  await within('could not connect to 127.0.0.1', once(socket, 'connect'));
   return socket;
 }
 
-/** Median round trip of one byte, in microseconds. */
+/** Returns the median round-trip time of one byte, in microseconds. */
 async function roundTrips(socket: Socket): Promise<number> {
   const times: number[] = [];
   for (let i = 0; i < ROUND_TRIPS; i++) {
@@ -82,24 +89,24 @@ async function roundTrips(socket: Socket): Promise<number> {
 
 async function echo(socket: Socket): Promise<void> {
   socket.write('.');
-  await within('an echo did not come back', once(socket, 'data'));
+  await within('the echo server did not respond', once(socket, 'data'));
 }
 
-/** Undefined: a stopped process is silent, and a resumed one answers. */
+/** Verifies that a paused process is silent and a resumed one responds. Returns the problem, if any. */
 async function pauseTrouble(child: ChildProcess, socket: Socket): Promise<string | undefined> {
-  if (!child.kill('SIGSTOP')) return 'a process could not be stopped';
+  if (!child.kill('SIGSTOP')) return 'a process could not be paused';
   let answered = false;
   const answer = echo(socket).then(() => (answered = true));
   await new Promise((resolve) => setTimeout(resolve, SILENCE_MS));
   const wasSilent = !answered;
   child.kill('SIGCONT');
   await answer;
-  return wasSilent ? undefined : 'a stopped process went on answering';
+  return wasSilent ? undefined : 'a paused process kept responding';
 }
 
 async function end(child: ChildProcess): Promise<void> {
   child.stdin?.end();
-  await within('a process went on after its pipe was closed', once(child, 'exit'));
+  await within('a process whose stdin was closed did not exit', once(child, 'exit'));
 }
 
 function within<T>(otherwise: string, work: Promise<T>): Promise<T> {

@@ -1,4 +1,4 @@
-/** Programs that are useful, but that hermes can do without. */
+/** Checks for optional programs. */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { findTool, tool } from '../../harness/cluster/netns/tool.ts';
@@ -9,7 +9,8 @@ export async function examinePrograms(): Promise<Finding[]> {
 }
 
 async function redisCli(): Promise<Finding> {
-  const mend = 'hermes repl talks to a node without it; on Debian: apt-get install redis-tools.';
+  const mend =
+    'hermes repl works without it. To install it on Debian: apt-get install redis-tools.';
   if (findTool('redis-cli') === undefined)
     return fails('programs', 'redis-cli', 'not installed', mend);
   try {
@@ -19,10 +20,10 @@ async function redisCli(): Promise<Finding> {
   }
 }
 
-/** Where distributions put libfaketime; on Debian below a folder named by the architecture. */
+/** The directories that may contain libfaketime. Debian adds a subdirectory named after the architecture. */
 const LIBRARY_FOLDERS = ['/usr/lib', '/usr/lib64', '/usr/local/lib'];
 
-/** Only looks for the library. hermes never loads it, but a user's own target may. */
+/** Checks that the library exists. hermes never loads it, but a user's target may. */
 function libfaketime(): Finding {
   const path = LIBRARY_FOLDERS.flatMap((folder) => [
     join(folder, 'faketime'),
@@ -31,9 +32,9 @@ function libfaketime(): Finding {
     .map((folder) => join(folder, 'libfaketime.so.1'))
     .find((file) => existsSync(file));
   if (path !== undefined)
-    return works('programs', 'libfaketime', `${path}: a target can preload it into its programs`);
+    return works('programs', 'libfaketime', `${path} (targets can preload it)`);
   const mend =
-    'Replicas of hermes set their clocks themselves; it is for a target of your own, whose clocks would be set by it: apt-get install libfaketime.';
+    'It is needed only to skew the clocks of your own target. To install it on Debian: apt-get install libfaketime.';
   return fails('programs', 'libfaketime', 'not installed', mend);
 }
 

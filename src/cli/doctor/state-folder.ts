@@ -1,4 +1,4 @@
-/** Examines the state folder: whether it is writable, whether sockets work in it, and how long an fsync takes. */
+/** Checks that the state directory is writable and supports Unix sockets, and measures its fsync latency. */
 import {
   closeSync,
   fdatasyncSync,
@@ -18,17 +18,17 @@ import {
 } from '../../harness/cluster/state/state-folder.ts';
 import { fails, works, type Finding } from './finding.ts';
 
-/** How many fsyncs are timed. */
+/** The number of fsync calls to time. */
 const SYNCS = 15;
-/** Above this, waiting for the disk slows down clusters with a durable log. */
+/** Above this latency, fsync slows down clusters that have a durable log. */
 const SLOW_SYNC_MS = 20;
-/** The kernel's limit on the path of a socket, without the zero byte at its end. */
+/** The kernel's limit on the length of a Unix socket path, excluding the terminating NUL. */
 const SOCKET_PATH_BYTES = process.platform === 'linux' ? 107 : 103;
 
-/** Works in a folder of its own inside the state folder and removes what it made. */
+/** Runs the checks in a temporary subdirectory and removes everything that it created. */
 export async function examineStateFolder(): Promise<Finding[]> {
   const root = stateRoot();
-  const mend = 'Set HERMES_STATE to a folder of yours on a local disk.';
+  const mend = 'Set HERMES_STATE to a directory that you own on a local disk.';
   let made: readonly string[] = [];
   let folder: string | undefined;
   try {
@@ -55,7 +55,7 @@ function sockets(): Finding {
   return works(
     'machine',
     'sockets',
-    `of clients: ${longest} bytes of path, ${SOCKET_PATH_BYTES} fit`,
+    `control socket path is ${longest} bytes (limit ${SOCKET_PATH_BYTES})`,
     true,
   );
 }
@@ -64,12 +64,12 @@ function disk(times: readonly number[]): Finding {
   const sorted = times.toSorted((a, b) => a - b);
   const median = sorted[Math.floor(sorted.length / 2)] as number;
   const worst = sorted.at(-1) as number;
-  const says = `fsync ${median.toFixed(2)} ms, at worst ${worst.toFixed(1)} ms (${times.length} writes)`;
+  const says = `fsync median ${median.toFixed(2)} ms, max ${worst.toFixed(1)} ms (${times.length} writes)`;
   if (median <= SLOW_SYNC_MS) return works('machine', 'disk', says);
-  return fails('machine', 'disk', says, 'Set HERMES_STATE to a folder on a faster disk.');
+  return fails('machine', 'disk', says, 'Set HERMES_STATE to a directory on a faster disk.');
 }
 
-/** Milliseconds of each append and its fdatasync. */
+/** Returns the duration of each append plus fdatasync, in milliseconds. */
 function syncTimes(path: string): number[] {
   const file = openSync(path, 'w');
   try {
@@ -84,7 +84,7 @@ function syncTimes(path: string): number[] {
   }
 }
 
-/** Why a unix socket cannot be bound there; undefined: it can. */
+/** Tries to bind a Unix socket at `path`. Returns the error message on failure. */
 function socketTrouble(path: string): Promise<string | undefined> {
   return new Promise((resolve) => {
     const server = createServer();
@@ -93,11 +93,11 @@ function socketTrouble(path: string): Promise<string | undefined> {
   });
 }
 
-/** Removes folders, the innermost first, as long as nobody has put anything into them. */
+/** Removes the directories in order, stopping at the first one that is not empty. */
 function removeEmpty(folders: readonly string[]): void {
   try {
     for (const folder of folders) rmdirSync(folder);
   } catch {
-    // Somebody uses this one, and so all around it.
+    // This directory is in use, so its parents are too.
   }
 }

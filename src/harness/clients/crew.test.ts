@@ -9,7 +9,7 @@ import { KeyPool } from './key-pool.ts';
 import { MapSystem } from './map-system.case.ts';
 import type { Workload } from './workload.ts';
 
-/** Reads, unique writes and compare-and-set. */
+/** A workload of reads, unique writes and compare-and-set operations. */
 const mixed: Workload<{ written: number }> = {
   name: 'mixed',
   needs: ['read', 'write', 'cas'],
@@ -57,7 +57,7 @@ async function runCrew(system: MapSystem, overrides: Overrides = {}) {
 const invokes = (events: readonly HistoryEvent[]): HistoryEvent[] =>
   events.filter(({ type }) => type === 'invoke');
 
-/** Jepsen's laws of a history: one operation at a time per process, none after `info`. */
+/** Asserts Jepsen's rules for a history: a process has one operation in flight at a time, and none after an `info`. */
 function wellFormed(events: readonly HistoryEvent[]): void {
   const open = new Map<unknown, HistoryEvent>();
   const retired = new Set<unknown>();
@@ -77,7 +77,7 @@ function wellFormed(events: readonly HistoryEvent[]): void {
   }
 }
 
-test('planned operations are done by their clients, as they are, at their times', async () => {
+test('runs planned operations unchanged, on their clients and at their times', async () => {
   const first = await runCrew(new MapSystem({ seed: 5, nodes: 3 }), { ops: 60 });
   const operations = invokes(first.events).map(({ process, time, f, key, value }) => ({
     client: (process as number) % 5,
@@ -104,8 +104,8 @@ test('planned operations are done by their clients, as they are, at their times'
   wellFormed(again.events);
 });
 
-describe('a crew in a closed loop', () => {
-  test('does exactly the operations it was given, each worker on its node', async () => {
+describe('closed-loop client pool', () => {
+  test('runs exactly the requested number of operations, each worker on its own node', async () => {
     const { events } = await runCrew(new MapSystem({ seed: 1, nodes: 3 }));
     expect(invokes(events)).toHaveLength(300);
     expect(events).toHaveLength(600);
@@ -113,13 +113,13 @@ describe('a crew in a closed loop', () => {
     for (const event of events) expect(event.node).toBe(`n${((event.process as number) % 3) + 1}`);
   });
 
-  test('a run repeats itself with its seed', async () => {
+  test('is deterministic for a given seed', async () => {
     const once = await runCrew(new MapSystem({ seed: 4, nodes: 3 }));
     const again = await runCrew(new MapSystem({ seed: 4, nodes: 3 }));
     expect(again.events).toEqual(once.events);
   });
 
-  test('after an unknown outcome a worker goes on as another process; reads fail', async () => {
+  test('gives a worker a new process id after an indeterminate result, and records reads as failed', async () => {
     const { events } = await runCrew(new MapSystem({ seed: 2, nodes: 3 }), {
       before: (system) => {
         system.at(20e6, () => system.mood('n2', 'silent'));
@@ -139,7 +139,7 @@ describe('a crew in a closed loop', () => {
     expect(timeouts.every(({ f }) => f === 'read')).toBe(true);
   });
 
-  test('a client that is refused backs off: 50 ms doubling to 500 ms', async () => {
+  test('backs off after a rejection, from 50 ms doubling to 500 ms', async () => {
     const { events } = await runCrew(new MapSystem({ seed: 2, nodes: 1 }), {
       clients: 1,
       before: (system) => {
@@ -156,7 +156,7 @@ describe('a crew in a closed loop', () => {
     expect(refused.length).toBeLessThan(10);
   });
 
-  test('stop waits for what is open and invokes nothing more', async () => {
+  test('waits for in-flight operations on stop and invokes no more', async () => {
     const { events } = await runCrew(new MapSystem({ seed: 1, nodes: 3 }), {
       ops: 1e6,
       before: (system, crew) => void system.at(50e6, () => crew.stop()),
@@ -167,7 +167,7 @@ describe('a crew in a closed loop', () => {
     expect(events.length).toBe(2 * invokes(events).length);
   });
 
-  test('a workload that says done ends the run', async () => {
+  test('ends the run when the workload returns done', async () => {
     const five: Workload<{ n: number }> = {
       name: 'five',
       needs: ['read'],
@@ -195,7 +195,7 @@ describe('bursts', () => {
     params: {},
   }));
 
-  test('last as long as the schedule and use up the operations at its end', async () => {
+  test('span the whole schedule and use up the operations at its end', async () => {
     const options = { pacing: 'bursts', faults, endNs: 6e9, ops: 1000 } as const;
     const { events } = await runCrew(new MapSystem({ seed: 1, nodes: 3 }), options);
     expect(invokes(events)).toHaveLength(1000);
@@ -206,7 +206,7 @@ describe('bursts', () => {
     expect(Math.max(...idle)).toBeGreaterThan(50e6);
   });
 
-  test('what a stuck client left over is done by the others after the schedule', async () => {
+  test("leave a stuck client's operations to the other clients after the schedule", async () => {
     const { events } = await runCrew(new MapSystem({ seed: 1, nodes: 3, timeoutMs: 60_000 }), {
       pacing: 'bursts',
       faults,
@@ -218,7 +218,7 @@ describe('bursts', () => {
   });
 });
 
-test('a flat rate is flat', async () => {
+test('keeps a fixed rate constant', async () => {
   const { events } = await runCrew(new MapSystem({ seed: 1, nodes: 3 }), {
     pacing: { opsPerSecond: 200 },
     ops: 400,
@@ -232,7 +232,7 @@ test('a flat rate is flat', async () => {
   }
 });
 
-test('at the end every node reads every key as a new process; what is not served is told', async () => {
+test('finally reads every key on every node from a new process, and reports failed reads', async () => {
   const system = new MapSystem({ seed: 1, nodes: 3 });
   const recorder: Recorder = await openRecorder({ nowNs: () => system.nowNs() });
   system.mood('n3', 'refusing');

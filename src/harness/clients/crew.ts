@@ -1,6 +1,6 @@
 /**
- * All clients of a run: hands out operations by the pacing, records what was invoked and what came
- * back. Works on any system, real or simulated: its only clock and timers are the system's.
+ * The pool of clients of a run. It dispatches operations according to the pacing and records invocations and
+ * completions. It uses only the system's clock and timers, so it works on real and simulated systems alike.
  */
 import type { Op, Outcome } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
@@ -19,30 +19,30 @@ export interface CrewOptions<S = unknown> {
   readonly workload: Workload<S>;
   readonly state: S;
   readonly keys: KeyPool;
-  /** Number of keys in use at one time. */
+  /** The number of keys in use at a time. */
   readonly places: number;
-  /** Number of clients; client w works on node w mod n and begins as process w. */
+  /** The number of clients. Client w connects to node w mod n and starts as process w. */
   readonly clients: number;
   readonly ops: number;
   readonly pacing: Pacing;
-  /** The schedule of faults, around which bursts are planned. */
+  /** The fault schedule, around which bursts are planned. */
   readonly faults: readonly Fault[];
-  /** End of the schedule, since the first operation. Operations that are left then are done back to back. */
+  /** The end of the schedule, relative to the first operation. Any remaining operations then run back to back. */
   readonly endNs: number;
   readonly random: Random;
-  /** Runs exactly these operations, in order of time, and asks neither workload nor pacing. */
+  /** If set, exactly these operations run, in time order. The workload and the pacing are not consulted. */
   readonly operations?: readonly PlannedOperation[] | undefined;
-  /** Each event, right after it was recorded; completions come with their invocation. */
+  /** Called after each event is recorded. A completion is passed together with its invocation. */
   readonly onEvent?: (event: HistoryEvent, invocation?: HistoryEvent) => void;
-  /** Called once: everything is done (or was stopped) and nothing is open. */
+  /** Called once, when the pool has finished or was stopped and no operation is in flight. */
   readonly onDone: () => void;
 }
 
-/** An operation whose client and time are fixed beforehand. */
+/** An operation whose client and time are fixed in advance. */
 export interface PlannedOperation extends Op {
-  /** Client w works on node w mod n. */
+  /** The client's index. Client w connects to node w mod n. */
   readonly client: number;
-  /** Since the run began. A client that is busy or cut off does it as soon as it can. */
+  /** The time since the start of the run. A busy or disconnected client runs the operation as soon as it can. */
   readonly atNs: number;
 }
 
@@ -62,7 +62,7 @@ export class Crew<S = unknown> implements Foreman {
   #done = false;
   #turn = 0;
   #cancels: (() => void)[] = [];
-  /** Per client: planned operations whose time has come. */
+  /** The planned operations that are due, by client. */
   readonly #planned: Op[][];
 
   constructor(options: CrewOptions<S>) {
@@ -84,7 +84,7 @@ export class Crew<S = unknown> implements Foreman {
     });
   }
 
-  /** Begins. The system's present time is the run's time 0. */
+  /** Starts the clients. The system's current time becomes time 0 of the run. */
   start(): void {
     const { pacing, faults, endNs, random } = this.#o;
     this.#startNs = this.system.nowNs();
@@ -110,14 +110,17 @@ export class Crew<S = unknown> implements Foreman {
     });
   }
 
-  /** Begins no further operation. `onDone` follows when all open ones have ended. Idempotent. */
+  /**
+   * Stops invoking operations. `onDone` is called once all in-flight operations have completed. It is safe to call this
+   * more than once.
+   */
   stop(): void {
     this.#stopped = true;
     for (const cancel of this.#cancels.splice(0)) cancel();
     this.#checkDone();
   }
 
-  /** Closes all sessions. What is still open stays without an outcome. */
+  /** Closes all sessions. Operations still in flight get no completion. */
   close(): void {
     this.stop();
     for (const worker of this.workers) worker.close();
@@ -195,8 +198,8 @@ export class Crew<S = unknown> implements Foreman {
   }
 
   /**
-   * Works at a constant rate. A ticket lets a client do one operation; at each tick the tickets that have fallen due
-   * go to free clients, in turn.
+   * Runs at a constant rate. A ticket entitles a client to one operation. On each tick, the tickets that are due go to
+   * idle clients in round-robin order.
    */
   #ticket(opsPerSecond: number): void {
     const stepNs = Math.max(MS, 1e9 / opsPerSecond);
@@ -204,7 +207,7 @@ export class Crew<S = unknown> implements Foreman {
     const tick = (): void => {
       const elapsedNs = this.system.nowNs() - this.#startNs;
       const due = Math.floor((elapsedNs / 1e9) * opsPerSecond) + 1;
-      // Tickets for which no client was free are given up, except one per client.
+      // At most one unused ticket per client is carried over.
       this.#tickets = Math.min(this.count, this.#tickets + due - given);
       given = due;
       this.#handOut();

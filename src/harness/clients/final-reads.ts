@@ -1,7 +1,7 @@
 /**
- * The end of a run: after everything was healed, every key is read on every node, by new processes.
- * A failed read is retried until the timeout expires. The timeout is extended while responses arrive, so that a slow
- * node or a large number of keys does not exhaust it.
+ * Performs the final reads of a run: after all faults are healed, new processes read every key on every node. A failed
+ * read is retried until the timeout expires. The timeout is extended while responses arrive, so that a slow node or a
+ * large number of keys does not exhaust it.
  */
 import type { NodeName, Op, Outcome } from '../../base/operation.ts';
 import type { Recorder } from '../../history/recorder.ts';
@@ -10,16 +10,16 @@ import type { Session, System } from '../target.ts';
 export interface FinalReadsOptions {
   readonly system: Pick<System, 'nowNs' | 'at' | 'session'>;
   readonly recorder: Pick<Recorder, 'invoke' | 'complete'>;
-  /** Nodes that should answer. */
+  /** The nodes that are expected to respond. */
   readonly nodes: readonly NodeName[];
-  /** What to do on every node: reads of all keys, unless the workload says otherwise. */
+  /** The operations to run on every node. By default these are reads of all keys. */
   readonly ops: readonly Op[];
-  /** The first process number that is still free. */
+  /** The first unused process id. */
   readonly firstProcess: number;
   readonly timeoutNs: number;
 }
 
-/** An operation that a node did not serve. */
+/** A final operation that did not succeed before the timeout. */
 export interface NotServed {
   readonly node: NodeName;
   readonly key: number;
@@ -30,8 +30,8 @@ const AGAIN_NS = 50e6;
 const WAIT_FOR_SESSION_NS = 100e6;
 
 /**
- * Does the operations on all nodes at once, on each node one after another. Calls `done` with those that were not
- * served.
+ * Runs the operations on all nodes concurrently, and sequentially on each node. Calls `done` with the operations that
+ * did not succeed.
  */
 export function finalReads(
   options: FinalReadsOptions,
@@ -83,7 +83,7 @@ class NodeReads {
     this.#step('not connected');
   }
 
-  /** Does the next operation, or the present one again; `error` is why it has not been served yet. */
+  /** Runs the next operation or retries the current one. `error` is the reason for the last failure. */
   #step(error: string): void {
     const { system, ops } = this.#o;
     this.#waiting = false;

@@ -1,19 +1,18 @@
 /**
- * Which keys are in use. A run uses `keys` of them at a time, each in a place; a key that had its
- * share of operations, or that has too many operations with an unknown outcome, is retired and a
- * fresh one takes its place.
+ * Tracks the keys in use. A run has `keys` slots, each holding one key. A key is retired and replaced by a fresh one
+ * when it reaches its quota of operations or has too many indeterminate ones.
  */
 import type { Random } from '../../base/random.ts';
 import { within } from '../../base/within.ts';
 import { zipf } from './zipf.ts';
 
-/** A key with this many open `info` operations is retired: each one widens what a checker must try. */
+/** A key is retired after this many `info` operations, because each one enlarges the checker's search. */
 export const MOST_INFO_PER_KEY = 8;
 
 export interface KeyPoolOptions {
-  /** Number of places, which is how many keys are in use at one time; at least 1. */
+  /** The number of slots, and thus of keys in use at a time. It must be at least 1. */
   readonly keys: number;
-  /** Operations after which a key is retired; 0: never. */
+  /** The number of operations after which a key is retired, or 0 for no limit. */
   readonly opsPerKey: number;
   readonly distribution: 'uniform' | { readonly zipf: number };
 }
@@ -21,7 +20,7 @@ export interface KeyPoolOptions {
 export class KeyPool {
   readonly #options: KeyPoolOptions;
   readonly #places: number[];
-  /** Draws a place by the distribution of the keys. */
+  /** Picks a random slot according to the key distribution. */
   readonly drawPlace: (random: Random) => number;
   readonly #used = new Map<number, { ops: number; infos: number }>();
   #next: number;
@@ -36,24 +35,24 @@ export class KeyPool {
         : zipf(options.keys, options.distribution.zipf);
   }
 
-  /** Every key that was ever used, in order. */
+  /** All keys that were ever used, in ascending order. */
   get used(): readonly number[] {
     return [...this.#used.keys()].sort((a, b) => a - b);
   }
 
-  /** The key that stands at a place. */
+  /** Returns the key in a slot. */
   at(place: number): number {
     return this.#places[place] as number;
   }
 
-  /** An operation on the key was invoked. */
+  /** Records an invocation on the key. */
   invoked(key: number): void {
     const count = this.#count(key);
     count.ops += 1;
     if (this.#options.opsPerKey > 0 && count.ops >= this.#options.opsPerKey) this.#retire(key);
   }
 
-  /** An operation on the key ended with an unknown outcome. */
+  /** Records an indeterminate result on the key. */
   unknown(key: number): void {
     const count = this.#count(key);
     count.infos += 1;

@@ -1,7 +1,7 @@
 /**
- * A linearizable map in virtual time, for tests of clients, pacing and recording: every operation
- * takes effect at a random moment between its submission and its answer. Nodes can be made to refuse,
- * to be silent (the client times out, the operation may still happen), or to be down.
+ * A linearizable map in virtual time, for testing clients, pacing and recording. Each operation takes effect at a
+ * random time between its submission and its response. A node can be set to reject requests, to be down, or to be
+ * silent, in which case the client times out but the operation may still take effect.
  */
 import type { NodeName, Op, Outcome, Value } from '../../base/operation.ts';
 import { outcomeOfSilence } from '../../base/outcomes.ts';
@@ -12,10 +12,10 @@ import type { Capabilities, Session, System, SystemEvent } from '../target.ts';
 export interface MapOptions {
   readonly seed: number;
   readonly nodes: number;
-  /** Mean time from submission to answer. */
+  /** The mean time from submission to response. */
   readonly latencyMs?: number;
   readonly timeoutMs?: number;
-  /** False: reads answer what was there half a second ago. */
+  /** If set, reads return the value from half a second earlier. */
   readonly stale?: boolean;
 }
 
@@ -31,7 +31,7 @@ export class MapSystem implements System {
   readonly #moods = new Map<NodeName, Mood>();
   readonly #active = new Map<number, Fault>();
   readonly #listeners: ((event: SystemEvent) => void)[] = [];
-  /** What `inject` says about a fault; by default it has bitten. */
+  /** Whether `inject` reports that a fault took effect. */
   bites = true;
   injected: Fault[] = [];
   #now = 0;
@@ -112,7 +112,7 @@ export class MapSystem implements System {
     for (const listener of this.#listeners) listener(event);
   }
 
-  /** Empties virtual time until `finish()`; yields to promises after each event. */
+  /** Advances virtual time until `finish()` is called, yielding to pending promises after each event. */
   async run(): Promise<void> {
     while (!this.#finished) {
       const next = this.#take();

@@ -17,7 +17,7 @@ const FAULTS = [fault(1e9, 0.5e9), fault(3e9, 1e9), fault(6e9, 0.7e9), fault(9e9
 const EDGES = FAULTS.flatMap(({ atNs, forNs }) => [atNs, atNs + forNs]);
 const options = { clients: 5, nodes: 5, ops: 2000, keys: 10, drawPlace: () => 0 };
 
-test('bursts use up the operations at the end of the schedule, never more', () => {
+test('uses up the operations by the end of the schedule and never exceeds them', () => {
   for (let seed = 0; seed < 50; seed++) {
     for (const [ops, clients] of [
       [7, 5],
@@ -37,7 +37,7 @@ test('bursts use up the operations at the end of the schedule, never more', () =
   }
 });
 
-test('in every fault clients of all nodes have something to do, however many clients there are', () => {
+test('gives clients of every node work during every fault, for any number of clients', () => {
   for (let seed = 0; seed < 50; seed++) {
     const bursts = planBursts(random(seed), FAULTS, 10e9, { ...options, clients: 30 });
     for (const { atNs, forNs } of FAULTS) {
@@ -50,7 +50,7 @@ test('in every fault clients of all nodes have something to do, however many cli
   }
 });
 
-test('a quarter begin within 50 ms of an edge of a fault', () => {
+test("starts a quarter of the bursts within 50 ms of a fault's start or end", () => {
   const shares = Array.from({ length: 50 }, (_, seed) => {
     const bursts = planBursts(random(seed), FAULTS, 10e9, options);
     const near = bursts.filter(({ atNs }) => EDGES.some((edge) => Math.abs(atNs - edge) <= 50e6));
@@ -60,7 +60,7 @@ test('a quarter begin within 50 ms of an edge of a fault', () => {
   expect(shares.reduce((a, b) => a + b, 0) / shares.length).toBeLessThan(0.6);
 });
 
-test('one to three hot keys, and every client takes part in a full burst', () => {
+test('picks one to three hot keys and includes every client in a full burst', () => {
   const bursts = planBursts(random(3), FAULTS, 10e9, {
     ...options,
     drawPlace: (own) => own.below(10),

@@ -1,9 +1,9 @@
 /**
- * When clients work. Without faults they work without pauses (`max`). With faults, operations come in bursts: each
- * client does 5 to 20 operations back to back, on a few hot keys. A quarter of the bursts begin within 50 ms of the
- * begin or end of a fault, where protocols are weakest, and at least one begins during each fault; the others are
- * spread over the schedule. If there are too few operations for that, only some clients take part in a burst, but
- * still on all nodes.
+ * Decides when clients issue operations. Without faults they run without pauses (`max`). With faults they run in
+ * bursts, in which each client issues 5 to 20 operations back to back on a few hot keys. A quarter of the bursts start
+ * within 50 ms of the start or end of a fault, when protocols are most vulnerable, and at least one starts during each
+ * fault. The rest are spread over the schedule. If there are too few operations, only some clients take part in each
+ * burst, but they still cover all nodes.
  */
 import type { Random } from '../../base/random.ts';
 import type { Fault } from '../nemesis/fault.ts';
@@ -11,14 +11,14 @@ import type { Fault } from '../nemesis/fault.ts';
 /** How a run's operations are spread over time. */
 export type Pacing = 'bursts' | 'max' | { readonly opsPerSecond: number };
 
-/** From `atNs` (since the first operation) on, each client may do its number of `counts` more operations. */
+/** A burst of operations, which starts `atNs` after the first operation of the run. */
 export interface Burst {
   readonly atNs: number;
-  /** Operations per client. */
+  /** The number of operations for each client. */
   readonly counts: readonly number[];
-  /** How long after `atNs` each client begins: 0, or somewhere within a spread. */
+  /** The delay of each client's start after `atNs`. */
   readonly latesNs: readonly number[];
-  /** Places of the hot keys. */
+  /** The key pool slots of the hot keys. */
   readonly places: readonly number[];
 }
 
@@ -27,20 +27,26 @@ const MOST = 20;
 const MEAN = (FEWEST + MOST) / 2;
 const NEAR_NS = 50e6;
 const MOST_HOT = 3;
-/** In half of the bursts all clients begin together; in the others some begin when the first may already be stuck. */
+/**
+ * In half of the bursts all clients start together. In the rest they are staggered, so that some start when the first
+ * may already be blocked.
+ */
 const SPREADS_NS = [0, 0, 50e6, 250e6];
 
 export interface BurstOptions {
   readonly clients: number;
-  /** Client w works on node w mod nodes. */
+  /** The number of nodes. Client w connects to node w mod nodes. */
   readonly nodes: number;
   readonly ops: number;
   readonly keys: number;
-  /** Draws a place by the distribution of the keys. */
+  /** Picks a random key slot according to the key distribution. */
   drawPlace(random: Random): number;
 }
 
-/** Spreads `ops` operations over a schedule, as bursts in order of time. Pure: the same seed gives the same bursts. */
+/**
+ * Distributes `ops` operations over a schedule and returns the bursts in time order. The same seed gives the same
+ * bursts.
+ */
 export function planBursts(
   random: Random,
   faults: readonly Fault[],
@@ -54,7 +60,7 @@ export function planBursts(
   let left = ops;
   return times.map((atNs, i) => {
     const own = random.split(`burst ${i}`);
-    // Neighbours work on different nodes: any `nodes` of them cover all nodes.
+    // Consecutive clients connect to different nodes, so any `nodes` consecutive clients cover all nodes.
     const first = own.below(clients);
     const takesPart = (client: number): boolean => (client - first + clients) % clients < crowd;
     const share = Math.ceil(left / (times.length - i) / crowd);
@@ -71,7 +77,10 @@ export function planBursts(
   });
 }
 
-/** One in each fault, a quarter at the edges of faults, the others evenly over the schedule. */
+/**
+ * Places one burst inside each fault, a quarter of them near the start or end of a fault, and the rest evenly over the
+ * schedule.
+ */
 function burstTimes(
   random: Random,
   faults: readonly Fault[],

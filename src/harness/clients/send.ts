@@ -5,13 +5,13 @@ import type { System } from '../target.ts';
 
 export type Sender = Pick<System, 'nowNs' | 'at' | 'session'>;
 
-/** Keys from this number on are fresh: no workload reaches it. It fits a 32-bit column. */
+/** Keys from this number upward are never used by a workload. The number fits in a 32-bit column. */
 export const FIRST_FRESH_KEY = 1_000_000_000;
 
 const CONNECT_TIMEOUT_NS = 2e9;
 
 /**
- * Runs `work` with a new session on the node, and closes the session afterwards. If the session does not connect in
+ * Runs `work` with a new session on the node and closes the session afterwards. If the session does not connect in
  * time, every operation fails with `not connected`.
  */
 export async function withSession<T>(

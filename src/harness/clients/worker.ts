@@ -1,9 +1,8 @@
 /**
- * One client: bound to one node, one operation in flight, no operation ever sent twice.
+ * A single client. It is bound to one node, has at most one operation in flight and never resends an operation.
  *
- * It invokes only while its session is up, while it has operations to do, and not while it backs off
- * from a replica that refuses. After an unknown outcome its process is retired: worker w goes on as
- * process + number of clients.
+ * It invokes operations only while its session is connected and it is not backing off after a rejection. After an
+ * indeterminate result it retires its process id and continues with that id plus the number of clients.
  */
 import type { NodeName, Op, Outcome, Value } from '../../base/operation.ts';
 import { backsOff, NOT_CONNECTED } from '../../base/outcomes.ts';
@@ -11,16 +10,16 @@ import type { Random } from '../../base/random.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Session, System } from '../target.ts';
 
-/** What a worker needs of its crew. */
+/** The interface of the client pool that a worker uses. */
 export interface Foreman {
   readonly system: Pick<System, 'nowNs' | 'at'>;
-  /** Number of clients: the step from a retired process to the next. */
+  /** The number of clients, which is also the increment between a worker's process ids. */
   readonly count: number;
-  /** An operation, if there is one left to do. */
+  /** Returns the worker's next operation, if any remain. */
   next(worker: Worker): Op | 'wait' | 'done';
   invoked(worker: Worker, op: Op): HistoryEvent;
   completed(invocation: HistoryEvent, outcome: Outcome): void;
-  /** A worker has nothing more to do. */
+  /** Called when a worker has finished. */
   ended(): void;
 }
 
@@ -28,10 +27,10 @@ const MS = 1e6;
 const BACK_OFF_FIRST_NS = 50 * MS;
 const BACK_OFF_MOST_NS = 500 * MS;
 const WAIT_NS = 10 * MS;
-/** If a session never reports that it is up again, it is tried all the same after this time. */
+/** If a session never reports that it has reconnected, it is tried anyway after this delay. */
 const TRY_ANYWAY_NS = 2000 * MS;
 
-/** The errors after which a session reconnects, for sessions that do not report it themselves. */
+/** The errors that imply a reconnect, for sessions that do not report reconnects themselves. */
 const SESSION_LOST: ReadonlySet<string> = new Set([
   'timeout',
   'connection lost',
@@ -41,10 +40,10 @@ const SESSION_LOST: ReadonlySet<string> = new Set([
 export class Worker {
   readonly node: NodeName;
   readonly random: Random;
-  /** Last value that this client observed, by key. */
+  /** The last value that this client observed, by key. */
   readonly seen = new Map<number, Value>();
   process: number;
-  /** Operations that it may do now. */
+  /** The number of operations that the worker may issue now. */
   due = 0;
   busy = false;
   readonly #foreman: Foreman;
@@ -64,17 +63,17 @@ export class Worker {
     session.onUp(() => this.#isUp());
   }
 
-  /** True: it could invoke at once if it had something to do. */
+  /** Whether the worker is ready to invoke an operation. */
   get idle(): boolean {
     return !this.#ended && this.#up && !this.busy && !this.#quiet;
   }
 
-  /** True: it will do no further operation. */
+  /** Whether the worker has finished. */
   get ended(): boolean {
     return this.#ended;
   }
 
-  /** Does the next operation if it may. */
+  /** Invokes the next operation if the worker is idle and one is due. */
   wake(): void {
     if (!this.idle || this.due <= 0) return;
     const op = this.#foreman.next(this);
@@ -148,7 +147,7 @@ export class Worker {
   }
 }
 
-/** The value of the key that an outcome shows; undefined: it shows none. */
+/** Returns the key's value as revealed by an outcome, if it reveals one. */
 export function valueSeen(op: Op, outcome: Outcome): Value | undefined {
   if (outcome.type === 'fail') return outcome.observed;
   if (outcome.type === 'info') return undefined;

@@ -1,44 +1,50 @@
-/** What clients do. The built-in workloads are in `workloads/`; a user's file has the same shape. */
+/**
+ * Defines the interface of a workload, which generates the clients' operations. The built-in workloads in `workloads/`
+ * and user-written ones both implement it.
+ */
 import type { NodeName, Op, OpName, Value } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 
-/** Names of checks, as `--checker` takes them. */
+/** The name of a checker, as accepted by `--checker`. */
 export type CheckName = 'linearizable' | (string & {});
 
 export interface WorkloadOptions {
-  /** Keys that are in use at one time. */
+  /** The number of keys in use at a time. */
   readonly keys: number;
-  /** Operations of the whole run. */
+  /** The total number of operations in the run. */
   readonly ops: number;
-  /** Weights by operation, e.g. `{ read: 50, write: 30, cas: 20 }`. */
+  /** The relative weight of each operation, such as `{ read: 50, write: 30, cas: 20 }`. */
   readonly mix: Readonly<Record<string, number>>;
-  /** Values are filled up to this many bytes; 0: no filler. */
+  /** The size in bytes to which values are padded, or 0 for no padding. */
   readonly valueBytes: number;
-  /** True: values are 1, 2, 3, …; absent: the longer values of runs that were planned before this option existed. */
+  /**
+   * If set, written values are 1, 2, 3 and so on. Plans stored before this option existed omit it and use longer
+   * values.
+   */
   readonly shortValues?: boolean | undefined;
-  /** Micro-operations that a transaction has at most; absent: the system has no transactions. */
+  /** The maximum number of micro-operations in a transaction. It is omitted if the system has no transactions. */
   readonly txnLength?: number | undefined;
 }
 
 export interface Workload<S = unknown> {
   readonly name: string;
-  /** One line for `--help`. */
+  /** A one-line description for `--help`. */
   readonly about?: string;
   readonly needs: readonly OpName[];
   readonly checks: readonly CheckName[];
-  /** Model of one key, as `--model` takes it. */
+  /** The model of a single key, as accepted by `--model`. */
   readonly model?: string;
   readonly initial?: Value;
-  /** Width of the elements of append keys, in bytes. */
+  /** The width in bytes of each element appended to a key. */
   readonly elementBytes?: number;
-  /** Elements are numbers with leading zeros, `elementBytes` wide. */
+  /** Whether elements are numbers, zero-padded to `elementBytes`. */
   readonly numbered?: boolean;
-  /** Can it join several operations into a transaction (`txn`), on systems that have them? */
+  /** Whether the workload can group operations into transactions (`txn`) on systems that support them. */
   readonly transactions?: boolean;
-  /** Default weights; `--mix` overrides. */
+  /** The default operation weights, which `--mix` overrides. */
   readonly mix: Readonly<Record<string, number>>;
-  /** JSON-able state, changed only in `next` and `update`. */
+  /** Creates the workload's state. It must be JSON-serializable and may change only in `next` and `update`. */
   init(options: WorkloadOptions): S;
   next(
     s: S,
@@ -47,14 +53,14 @@ export interface Workload<S = unknown> {
       readonly node: NodeName;
       readonly key: number;
       readonly random: Random;
-      /** Last value that this client observed of the key. */
+      /** The last value that this client observed for the key. */
       readonly seen: Value | undefined;
     },
   ): Op | 'wait' | 'done';
   update?(s: S, event: HistoryEvent): void;
   /**
-   * The last operations, done on every node by new processes after all faults are over; absent or undefined: a read
-   * of every key.
+   * Returns the operations that new processes run on every node after all faults are healed. The default is a read of
+   * every key.
    */
   final?(s: S): readonly Op[] | undefined;
 }

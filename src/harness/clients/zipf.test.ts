@@ -7,7 +7,7 @@ test.each([
   [10, 1],
   [100, 0.5],
   [1, 0.99],
-])('ranks of %i at exponent %f come as often as they should', (n, exponent) => {
+])('draws %i ranks with exponent %f at the expected frequencies', (n, exponent) => {
   const draw = zipf(n, exponent);
   const source = random(1);
   const draws = 100_000;
@@ -15,7 +15,7 @@ test.each([
   for (let i = 0; i < draws; i++) counts[draw(source)]! += 1;
   const weights = counts.map((_, rank) => (rank + 1) ** -exponent);
   const total = weights.reduce((a, b) => a + b, 0);
-  // Chi-squared over its degrees of freedom: about 1 for the right distribution.
+  // The reduced chi-squared statistic is about 1 if the distribution is correct.
   const chi = counts.reduce((sum, count, rank) => {
     const expected = (draws * (weights[rank] as number)) / total;
     return sum + (count - expected) ** 2 / expected;

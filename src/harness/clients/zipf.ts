@@ -1,13 +1,15 @@
 /**
- * Zipf-distributed ranks by rejection-inversion (Hörmann and Derflinger 1996): no table, constant
- * time per draw, exact for any exponent above 0.
+ * Samples a Zipf distribution by rejection-inversion (Hörmann and Derflinger 1996). The method needs no table, takes
+ * constant time per sample and is exact for any positive exponent.
  */
 import type { Random } from '../../base/random.ts';
 
-/** Draws ranks 0 … n − 1; rank r has weight 1 / (r + 1)^exponent. `exponent` above 0. */
+/**
+ * Returns a sampler of ranks 0 to n - 1, where rank r has weight 1 / (r + 1)^exponent. The exponent must be positive.
+ */
 export function zipf(n: number, exponent: number): (random: Random) => number {
   const q = 1 - exponent;
-  // H is an integral of x^-exponent; the limit for exponent 1 is the logarithm.
+  // `area` is the paper's H, an antiderivative of x^-exponent. For exponent 1 it is the logarithm.
   const area = (x: number): number => (Math.abs(q) < 1e-9 ? Math.log(x) : (x ** q - 1) / q);
   const inverse = (y: number): number =>
     Math.abs(q) < 1e-9 ? Math.exp(y) : (1 + y * q) ** (1 / q);

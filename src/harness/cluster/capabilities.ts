@@ -1,4 +1,4 @@
-/** Which faults a runtime can do to a target, judged by what was tried. */
+/** Determines which faults a runtime can inject into a target, based on probe results. */
 import { recordOf } from '../../base/record-of.ts';
 import type { Need } from '../nemesis/kind.ts';
 import { FAULT_KINDS, KINDS } from '../nemesis/kinds.ts';
@@ -7,21 +7,21 @@ import { linkCapabilities } from './netns/link-capabilities.ts';
 import type { NetnsProbe } from './netns/probe.ts';
 import { linksOf } from './open-cluster.ts';
 
-/** What it takes for faults on packets. */
+/** The kernel features that packet faults require. */
 export const PACKET_MEANS = ['loss', 'disconnect', 'netem', 'rate', 'copies'] as const;
 
-/** Which of it works, as it was tried: true, or why not. */
+/** For each feature, true if the probe succeeded, or else the reason why it is unavailable. */
 export type Packets = Readonly<Record<(typeof PACKET_MEANS)[number], true | string>>;
 
-/** Why packets cannot be struck where nodes have no network of their own. */
+/** The reasons why packet faults are unavailable when nodes share one network stack. */
 const NO_PACKETS: Omit<Packets, 'disconnect'> = {
-  loss: 'TCP over loopback has no packets to lose; --runtime netns has',
-  netem: 'TCP over loopback has no packets of one link alone; --runtime netns has',
-  rate: 'loopback is one link for all',
-  copies: 'loopback is one link for all',
+  loss: 'packets cannot be dropped on loopback; use --runtime netns',
+  netem: 'loopback cannot shape the packets of a single link; use --runtime netns',
+  rate: 'all nodes share the loopback interface',
+  copies: 'all nodes share the loopback interface',
 };
 
-/** The results for packets of a probe of namespaces. */
+/** Extracts the packet features from the result of a namespace probe. */
 export function packetsOf({ abilities }: NetnsProbe): Packets {
   return recordOf(PACKET_MEANS, (means) => {
     const found = abilities[means];
@@ -30,8 +30,9 @@ export function packetsOf({ abilities }: NetnsProbe): Packets {
 }
 
 /**
- * Every kind of fault: true, or why not. `packets`: which faults on packets work; undefined: nodes have no network of
- * their own. `none`: why they have none, if they run on other machines.
+ * Returns, for every kind of fault, true or the reason why it is unsupported.
+ * @param packets The available packet features, or undefined if nodes share one network stack.
+ * @param noPacketsReason The reason why remote nodes have no network namespaces.
  */
 export function able(
   target: Target,
@@ -42,12 +43,11 @@ export function able(
   const proxied: true | string =
     linksOf(target, links) === 'proxy' ||
     (target.ports === undefined
-      ? 'the links run without the link proxy (--links direct)'
-      : `the nodes of ${target.name} talk to each other directly${packets === undefined ? '; --runtime netns can cut them off' : ''}`);
-  const program: true | string =
-    target.program !== undefined || 'the programs were not started from here';
+      ? 'the link proxy is disabled (--links direct)'
+      : `the nodes of ${target.name} connect to each other directly${packets === undefined ? '; use --runtime netns to partition them' : ''}`);
+  const program: true | string = target.program !== undefined || 'hermes did not start the nodes';
   const faultPoints: true | string =
-    target.faults !== undefined || `the program of ${target.name} has no fault points`;
+    target.faults !== undefined || `${target.name} has no fault injection points`;
   const without = none === undefined ? NO_PACKETS : recordOf(PACKET_MEANS, () => none);
   const { link, ...linkShapes } = linkCapabilities(packets ?? without, proxied);
   const means: Readonly<Record<Need, true | string>> = {
@@ -58,17 +58,16 @@ export function able(
     link,
     messages:
       target.frames === undefined
-        ? `${target.name} does not say what its messages look like`
+        ? `${target.name} does not describe its message framing`
         : proxied,
     faultPoints,
-    members:
-      target.members !== undefined || `the members of ${target.name} are fixed from the start`,
+    members: target.members !== undefined || `${target.name} does not support membership changes`,
   };
   const kinds = recordOf(FAULT_KINDS, (kind) => target.unable?.[kind] ?? means[KINDS[kind].needs]);
   return {
     ...kinds,
     ...(kinds.kill !== true && { 'partition:restart': kinds.kill }),
     ...linkShapes,
-    ...(target.leader === undefined && { 'partition:leader': `no node of ${target.name} leads` }),
+    ...(target.leader === undefined && { 'partition:leader': `${target.name} has no leader` }),
   };
 }

@@ -1,4 +1,7 @@
-/** A running cluster as a `System`: clients talk to the nodes themselves, faults go to the holder. */
+/**
+ * Adapts a running cluster to the `System` interface. Clients connect to the nodes directly, and faults go through the
+ * supervisor.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describeError } from '../../base/client-error.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
@@ -22,19 +25,22 @@ import { untilAnswers, untilSettled } from './until-ready.ts';
 
 const STATUS_WITHIN_MS = 300;
 const PEEK_WITHIN_MS = 1_000;
-/** How long a killed node may take to answer again. */
+/** How long a killed node may take to respond again after its restart. */
 const BACK_WITHIN_MS = 30_000;
 const DOWN_WITHIN_MS = 10_000;
 
 export interface ClusterParts {
   readonly client: Pick<HolderClient, 'name' | 'closed' | 'onEvent' | 'call' | 'close'>;
-  /** Absent: the cluster belongs to somebody else, and `stop` leaves it running. */
+  /**
+   * The supervisor that this process started. If it is undefined, the cluster belongs to another process and `stop`
+   * leaves it running.
+   */
   readonly own: OwnHolder | undefined;
   readonly target: Target;
   readonly infos: readonly NodeInfo[];
   readonly capabilities: Capabilities;
   readonly clientTimeoutMs: number | undefined;
-  /** Removes the run's data from nodes that hermes did not start. It resolves with what it had to leave. */
+  /** Removes the run's data from nodes that hermes did not start. Resolves with whatever could not be removed. */
   readonly teardown?: () => Promise<readonly string[]>;
 }
 
@@ -50,15 +56,15 @@ export class ClusterSystem implements System {
   readonly #listeners: ((event: SystemEvent) => void)[] = [];
   readonly #began = process.hrtime.bigint();
   readonly #finished = Promise.withResolvers<void>();
-  /** Kinds of the faults that are on. */
+  /** The kinds of the active faults, by id. */
   readonly #kinds = new Map<number, Fault['kind']>();
   #stopped: Promise<{ left: readonly string[] }> | undefined;
-  /** Ends the wait for a node that does not come back, which would otherwise keep this process alive. */
+  /** Cancels the wait for a node that never recovers, which would otherwise keep this process alive. */
   readonly #stopping = new AbortController();
   #kept = false;
-  /** True: the holder ended by itself. Any program may now answer at the old addresses. */
+  /** Whether the supervisor exited unexpectedly. If so, any process may now be listening on the old addresses. */
   #gone = false;
-  /** Nodes at whose address another program was found. */
+  /** The nodes whose address is in use by another process. */
   readonly #strangers = new Set<NodeName>();
 
   constructor(parts: ClusterParts) {
@@ -142,7 +148,7 @@ export class ClusterSystem implements System {
     this.#finished.resolve();
   }
 
-  /** From now on the cluster outlives this process, and `stop` leaves it running. */
+  /** Detaches the cluster, so that it outlives this process and `stop` leaves it running. */
   async keep(): Promise<void> {
     if (this.#parts.teardown === undefined) await this.#parts.client.call('keep', {});
     this.#parts.own?.release();
@@ -154,7 +160,7 @@ export class ClusterSystem implements System {
     return this.#stopped;
   }
 
-  /** Called when the holder has ended. The cluster's programs end with it. */
+  /** Handles the exit of the supervisor, which takes the nodes with it. */
   #lost(): void {
     if (this.#stopped !== undefined) return;
     this.#gone = true;
@@ -163,18 +169,18 @@ export class ClusterSystem implements System {
     const tell = (how: string): void =>
       this.#tell({
         type: 'gone',
-        text: `the holder of the cluster is gone${how}`,
+        text: `the cluster's supervisor exited${how}`,
         log: own?.lastWords() ?? lastWordsOf(client.name),
       });
     if (own === undefined) tell('');
     else void own.gone.then(tell);
   }
 
-  /** Reports that another program answers at a node's address, once for each node. */
+  /** Reports, once per node, that another process is listening on the node's address. */
   #stranger(node: NodeName, text: string): void {
     if (this.#strangers.has(node) || this.#gone) return;
     this.#strangers.add(node);
-    this.#tell({ type: 'note', text: `${text}: no client uses it` });
+    this.#tell({ type: 'note', text: `${text}; clients will not use it` });
   }
 
   async #stop(): Promise<{ left: readonly string[] }> {
@@ -188,7 +194,7 @@ export class ClusterSystem implements System {
       return { left: this.#kept ? [] : ((await teardown?.()) ?? []) };
     }
     const down = client.call('down', {}).catch(() => ({ left: [] }));
-    const late = { left: [`the holder did not end within ${DOWN_WITHIN_MS / 1000} s`] };
+    const late = { left: [`the supervisor did not exit within ${DOWN_WITHIN_MS / 1000} s`] };
     const gaveUp = sleep(DOWN_WITHIN_MS, late, { ref: false });
     const result = await Promise.race([down, gaveUp]);
     client.close();
@@ -202,7 +208,7 @@ export class ClusterSystem implements System {
     return client.call('inject', { fault: await resolveLeader(fault, target, this.infos) });
   }
 
-  /** After a kill, waits until the nodes answer again, but not until they serve. */
+  /** Heals a fault. After a kill, waits until the nodes respond again, though they may not be serving yet. */
   async #undo(id: number): Promise<FaultReport> {
     const kind = this.#kinds.get(id);
     const { client, target } = this.#parts;
@@ -210,7 +216,7 @@ export class ClusterSystem implements System {
     if (report.left === true) return report;
     this.#kinds.delete(id);
     if (kind !== 'kill' || report.error !== undefined) return report;
-    // Another fault that is still on may keep a node down.
+    // Another active fault may still keep a node down.
     const { nodes } = await client.call('describe', {});
     const up = nodes.filter(({ name, state }) => report.nodes.includes(name) && state !== 'down');
     // Some versions of Node garbage-collect an `AbortSignal.timeout` that only `AbortSignal.any` refers to.

@@ -1,8 +1,8 @@
 /**
- * A system under test for the tests of this room: each node keeps a register per key for its clients,
- * and sends a numbered frame to every peer each 10 ms. Its status counts the frames that came.
+ * A minimal system under test for the cluster tests. Each node keeps one register per key and sends a numbered frame to
+ * every peer every 10 ms. Its status counts the frames received.
  *
- * As a module it exports the target; started as a program it is a node.
+ * When imported, this module exports the target. When executed, it runs a node.
  */
 import { utf8Text } from '../../base/encodings.ts';
 import { existsSync, rmSync } from 'node:fs';
@@ -23,7 +23,7 @@ interface Config {
   readonly peers: readonly { name: string; host: string; port: number }[];
 }
 
-/** One request of a line, one answer of a line, on a connection of its own. */
+/** A connection that exchanges one-line requests and responses. */
 class Lines {
   readonly closed: Promise<void>;
   readonly #socket: Socket;
@@ -100,7 +100,7 @@ const target: Target = {
 };
 export default target;
 
-/** The node itself. */
+/** Runs a node. */
 function run(config: Config): void {
   const values = new Map<number, Value>();
   const counters: Record<string, number> = {};
@@ -117,7 +117,7 @@ function run(config: Config): void {
       return {};
     }
     if (f === 'write') values.set(key, value);
-    // Whatever else is asked for is never answered, or ends the node.
+    // Any other request either gets no response or makes the node exit.
     else if (f === 'exit') process.exit(7);
     else return { never: true };
     return {};

@@ -1,4 +1,4 @@
-/** What `work` gives. Rejects with `late()` if that takes longer than `ms`. */
+/** Resolves with the result of `work`, or rejects with `createError()` after `ms` milliseconds. */
 export function inTime<T>(ms: number, work: Promise<T>, late: () => Error): Promise<T> {
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => reject(late()), ms);

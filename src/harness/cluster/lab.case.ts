@@ -1,7 +1,4 @@
-/**
- * What the tests of this room share: a state folder of their own, and looking for what is left of a
- * cluster.
- */
+/** Shared helpers for the cluster tests: a private state directory, and checks for a cluster's leftovers. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,14 +7,16 @@ import { probeDocker } from './docker/probe.ts';
 import { findClusters } from './docker/remains.ts';
 import { netnsTrouble, probeNetns } from './netns/probe.ts';
 
-/** Points this process and its children at a state folder of its own; returns how to remove it. */
+/**
+ * Points this process and its children at a private state directory, and returns it with a function that removes it.
+ */
 export function ownStateFolder(): { readonly root: string; remove(): void } {
   const root = mkdtempSync(join(tmpdir(), 'hermes-'));
   process.env['HERMES_STATE'] = root;
   return { root, remove: () => rmSync(root, { recursive: true, force: true }) };
 }
 
-/** Pids of all processes whose command line or environment's state folder names `text`. Linux only. */
+/** Returns the pids of all processes whose command line or state directory contains `text`. It works only on Linux. */
 export function processesNaming(text: string): number[] {
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name) && Number(name) !== process.pid)
@@ -25,7 +24,9 @@ export function processesNaming(text: string): number[] {
     .map(Number);
 }
 
-/** Pids of all processes that inherited this state folder: the tool, holder, guardian, replicas. */
+/**
+ * Returns the pids of all processes that inherited this state directory: the CLI, supervisors, watchdogs and replicas.
+ */
 export function processesOf(root: string): number[] {
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name) && Number(name) !== process.pid)
@@ -42,7 +43,7 @@ function readable(path: string): string {
   }
 }
 
-/** Waits until `condition` holds; false: it did not within `ms`. */
+/** Waits until `condition` holds. Returns false after `ms` milliseconds. */
 export async function eventually(condition: () => boolean, ms: number): Promise<boolean> {
   const end = performance.now() + ms;
   while (!condition()) {
@@ -52,18 +53,18 @@ export async function eventually(condition: () => boolean, ms: number): Promise<
   return true;
 }
 
-/** Why the docker runtime cannot be tested here; undefined: it can. */
+/** Returns the reason why the Docker runtime cannot be tested here, if any. */
 export async function noDocker(): Promise<string | undefined> {
   return (await probeDocker()).trouble?.why;
 }
 
-/** What clusters of this state folder have on the default engine: containers, networks, volumes. */
+/** Returns the containers, networks and volumes that this state directory's clusters have on the default engine. */
 export async function onEngine(root: string): Promise<string[]> {
   const found = await findClusters(await engineOf(undefined));
   return found.filter(({ dir }) => dir.startsWith(root)).flatMap(({ objects }) => objects);
 }
 
-/** Why the netns runtime cannot be tested here; undefined: it can. */
+/** Returns the reason why the netns runtime cannot be tested here, if any. */
 export async function noNetns(): Promise<string | undefined> {
   return netnsTrouble(await probeNetns())?.why;
 }

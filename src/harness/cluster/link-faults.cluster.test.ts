@@ -1,4 +1,4 @@
-/** Link faults through the seam, on real replicas in every runtime of this machine. */
+/** Tests link faults through the `System` interface, on real replicas in every available runtime. */
 import { afterAll } from 'vitest';
 import { linksConform } from '../link-faults.case.ts';
 import { noNetns, ownStateFolder } from './lab.case.ts';

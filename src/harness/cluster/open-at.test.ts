@@ -3,7 +3,7 @@ import type { Outcome, Value } from '../../base/operation.ts';
 import type { Target } from '../target.ts';
 import { nodesAt, openAt } from './open-at.ts';
 
-/** One map behind all addresses. */
+/** Returns a target that serves one shared map at every address. */
 function mapTarget(): Target {
   const map = new Map<number, Value>();
   return {
@@ -21,7 +21,7 @@ function mapTarget(): Target {
   };
 }
 
-test('nodes are those of the addresses, in their order', () => {
+test('names the nodes in the order of their addresses', () => {
   const nodes = nodesAt('10.0.0.1:2379, [::1]:80', 'r', { ports: [] });
   expect(nodes.map(({ name, host, port }) => [name, host, port])).toEqual([
     ['n1', '10.0.0.1', 2379],
@@ -34,11 +34,11 @@ test('nodes are those of the addresses, in their order', () => {
   });
 });
 
-test.each(['here', 'a:0', 'a:99999', ':80', 'a:80,'])('%s is not an address', (text) => {
+test.each(['here', 'a:0', 'a:99999', ':80', 'a:80,'])('rejects the address %s', (text) => {
   expect(() => nodesAt(text, 'r', {})).toThrow('expected host:port');
 });
 
-test('clients work with them, faults are refused, and a stop leaves them alone', async () => {
+test('serves clients, rejects faults and leaves the nodes running on stop', async () => {
   const target = mapTarget();
   const infos = nodesAt('a:1,b:2', 'r', target);
   const system = await openAt(infos, target, 1_000, new AbortController().signal);
@@ -49,11 +49,11 @@ test('clients work with them, faults are refused, and a stop leaves them alone',
     });
   expect(await ask('n1', 'write', 7)).toEqual({ type: 'ok', value: 7 });
   expect(await ask('n2', 'read', null)).toEqual({ type: 'ok', value: 7 });
-  expect(system.capabilities.kill).toContain('somebody else started the nodes');
+  expect(system.capabilities.kill).toContain('hermes did not start the nodes');
   expect(await system.stop()).toEqual({ left: [expect.stringContaining('no teardown()')] });
 });
 
-test('who does not answer is named', async () => {
+test('names the node that does not respond', async () => {
   const target = { ...mapTarget(), ready: () => Promise.reject(new Error('refused')) };
   const infos = nodesAt('a:1', 'r', target);
   const late = AbortSignal.timeout(100);

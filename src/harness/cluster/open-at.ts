@@ -11,11 +11,11 @@ import { setUp, tearDown, withDefaultTeardown } from './target-hooks.ts';
 import { untilReady } from './until-ready.ts';
 
 const READY_WITHIN_MS = 10_000;
-const WHY = 'somebody else started the nodes (--address), so they can only be asked';
+const WHY = 'hermes did not start the nodes (--address), so it cannot inject faults';
 
 export const AT_CAPABILITIES: Capabilities = recordOf(FAULT_KINDS, () => WHY);
 
-/** `host:port,host:port` → nodes n1, n2, … in that order. Throws a `UserError` on what is no address. */
+/** Parses `host:port,host:port` into nodes n1, n2 and so on. Throws a `UserError` for an invalid address. */
 export function nodesAt(
   addresses: string,
   run: string,
@@ -26,7 +26,7 @@ export function nodesAt(
     if (port === undefined || Number(port) < 1 || Number(port) > 65_535)
       throw new UserError(
         `Invalid --address "${redactAddresses(addresses).split(',')[i]?.trim() ?? MASK}": expected host:port.`,
-        'Give host and port of each node where clients find it: --address 10.0.0.1:2379,10.0.0.2:2379.',
+        'Give the client host and port of each node: --address 10.0.0.1:2379,10.0.0.2:2379.',
       );
     return { name: nodeName(i), host, port: Number(port) };
   });
@@ -60,7 +60,10 @@ export async function openAt(
   await Promise.all(infos.map((info) => untilReady(target, info, late))).catch((error: Error) => {
     signal.throwIfAborted();
     if (error instanceof UserError) throw error;
-    throw new UserError(`${error.message}.`, 'Do clients find the nodes at these addresses?');
+    throw new UserError(
+      `${error.message}.`,
+      'Check that the nodes accept clients at these addresses.',
+    );
   });
   const teardown = (): Promise<string[]> => tearDown(target, infos);
   try {
@@ -80,7 +83,7 @@ export async function openAt(
   });
 }
 
-/** Stands in for the holder, which these nodes do not have. */
+/** A stub for the supervisor, which these nodes do not have. */
 const NOBODY: ClusterParts['client'] = {
   name: '',
   closed: new Promise(() => {}),

@@ -1,6 +1,6 @@
 /**
- * Starts a cluster, step by step, each with a time limit: holder, network, programs, ready, set-up. When a step
- * fails, or the caller gives up, everything is taken down before the error is thrown.
+ * Starts a cluster in steps: supervisor, network, processes, readiness and set-up. If a step fails or times out, or the
+ * caller aborts, everything is torn down before the error is thrown.
  */
 import { resolve } from 'node:path';
 import { randomInt } from 'node:crypto';
@@ -21,12 +21,12 @@ import type { Programs } from './testbed/testbed.ts';
 import { setUp } from './target-hooks.ts';
 import { untilReady } from './until-ready.ts';
 
-/** Limits of the steps, in ms: far above what they take, since a machine may have much else to do. */
+/** The timeout of each step in milliseconds. They are generous because the machine may be busy. */
 const LIMIT = { network: 30_000, start: 30_000, ready: 60_000 } as const;
-/** How often to try a start if a port turns out to be taken. */
+/** The number of start attempts when a port turns out to be in use. */
 const TRIES = 3;
 
-/** What a runtime found out about this machine. */
+/** The settings that a runtime derives from probing the machine. */
 export type Ability = Pick<
   HolderConfig,
   'runtime' | 'capabilities' | 'privilege' | 'iptables' | 'docker' | 'hosts'
@@ -37,10 +37,13 @@ const WHERE = { process: 'on loopback', netns: 'namespaces', docker: 'containers
 /** Matches how Node and the built-in replica report that a port is in use. */
 const PORT_TAKEN = /EADDRINUSE|port \d+ on \S+ is taken/;
 
-/** A port was free when it was chosen and taken when it was used. */
+/** Thrown when a port was free when it was chosen but in use when it was bound. */
 class PortLost extends Error {}
 
-/** `find`: finds out what this machine can do for clusters with such links, and says what takes long. */
+/**
+ * Creates a runtime. `find` probes the machine for the given target and link mode, and reports slow steps through
+ * `onStep`.
+ */
 export function runtimeBy(
   name: string,
   find: (
@@ -61,7 +64,7 @@ export function sayOnStderr(text: string): void {
   process.stderr.write(`${text}\n`);
 }
 
-/** Throws a `UserError` that names node and step. */
+/** Starts a cluster. On failure, throws a `UserError` that names the node and the step. */
 async function openCluster(
   ability: Ability,
   target: Target,
@@ -71,8 +74,8 @@ async function openCluster(
 ): Promise<ClusterSystem> {
   if (process.platform === 'win32') {
     throw new UserError(
-      'clusters need Linux or macOS.',
-      'On Windows use WSL; histories can be checked here: hermes check',
+      'clusters require Linux or macOS.',
+      'On Windows, use WSL for clusters. hermes check works natively.',
     );
   }
   for (let attempt = 1; ; attempt++) {
@@ -87,8 +90,7 @@ async function openCluster(
 }
 
 /**
- * A cluster that runs already, as a `System` whose `stop` leaves it running. `run`: prefix for the keys of its
- * clients.
+ * Attaches to a running cluster as a `System` whose `stop` leaves it running. `run` is the key prefix for its clients.
  */
 export async function attachCluster(
   name: string,
@@ -126,7 +128,12 @@ async function open(
   try {
     const { client } = own;
     await client.call('events', {});
-    const infos = await within(LIMIT.network, 'the network', giveUp, client.call('prepare', {}));
+    const infos = await within(
+      LIMIT.network,
+      'creating the network',
+      giveUp,
+      client.call('prepare', {}),
+    );
     system = new ClusterSystem({
       client,
       own,
@@ -142,12 +149,7 @@ async function open(
     const all = Object.fromEntries(
       infos.map((info) => [info.name, programs(target, info, options.nodes)]),
     );
-    await within(
-      LIMIT.start,
-      'starting the programs',
-      stop,
-      client.call('start', { programs: all }),
-    );
+    await within(LIMIT.start, 'starting the nodes', stop, client.call('start', { programs: all }));
     await allReady(target, infos, stop);
     if (target.setup !== undefined) {
       onPhase('set-up');
@@ -193,7 +195,7 @@ function configOf(
     skipBlocks,
     links: linksOf(target, options.links),
     ports: target.ports,
-    // An absolute path, since the holder runs in another folder.
+    // The path must be absolute, because the supervisor has a different working directory.
     logDir: resolve(options.logDir ?? FILES.logs(dir)),
     frames: framesOf(target),
     target: specOf(target),
@@ -201,7 +203,9 @@ function configOf(
   };
 }
 
-/** The nodes of a target with `ports` always talk directly, without link proxies. */
+/**
+ * Returns the effective link mode. The nodes of a target with `ports` always connect directly, without link proxies.
+ */
 export function linksOf(
   { ports }: Pick<Target, 'ports'>,
   asked: RuntimeOptions['links'] = 'proxy',
@@ -209,7 +213,7 @@ export function linksOf(
   return ports === undefined ? asked : 'direct';
 }
 
-/** Rejects when a program ends before the cluster is up. */
+/** Rejects if a node or the supervisor exits before the cluster is up. */
 function deaths(system: ClusterSystem): Promise<never> {
   return new Promise((_, reject) => {
     system.onEvent((event) => {
@@ -217,7 +221,7 @@ function deaths(system: ClusterSystem): Promise<never> {
       if (event.type !== 'exit') return;
       const how = event.signal === null ? `code ${event.code}` : event.signal;
       const said = event.log.join('\n  ');
-      const text = `${event.node} ended before it was ready (${how})${said === '' ? '.' : ':'}`;
+      const text = `${event.node} exited before it was ready (${how})${said === '' ? '.' : ':'}`;
       reject(PORT_TAKEN.test(said) ? new PortLost(text) : new UserError(text, said));
     });
   });
@@ -235,7 +239,7 @@ async function allReady(
     } catch (error) {
       if (error instanceof UserError) throw error;
       throw new UserError(
-        `${info.name} did not get ready within ${LIMIT.ready / 1000} s.`,
+        `${info.name} was not ready within ${LIMIT.ready / 1000} s.`,
         (error as Error).message,
       );
     }

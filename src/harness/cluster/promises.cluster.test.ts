@@ -1,6 +1,6 @@
 /**
- * What the protocol promises, and what happens when a promise's condition is broken on
- * purpose: an answer is then refused or LOST, never stale and never empty.
+ * Tests the protocol's guarantees when their assumptions are deliberately violated. A request must then be rejected or
+ * return LOST, and never return stale or empty data.
  */
 import { afterAll, afterEach, describe, expect, test } from 'vitest';
 import type { NodeName, NodeStatus, Op, Outcome, Value } from '../../base/operation.ts';
@@ -23,11 +23,11 @@ afterEach(async () => {
 });
 afterAll(() => state.remove());
 
-/** A cluster of three, and what a client sees of it. */
+/** A three-node cluster and a client's view of it. */
 class Lab {
   readonly name: string;
   readonly system: System;
-  /** What clients use: a cluster that was reset is another one, and they begin anew with it. */
+  /** The system that clients use. A reset creates a new cluster, so clients must attach again. */
   #front: System;
   #id = 0;
 
@@ -73,7 +73,7 @@ class Lab {
     return (await Promise.all(ALL.map((node) => this.status(node)))).map((said) => said?.state);
   }
 
-  /** Kills nodes at once; returns how to start them again. */
+  /** Kills the nodes simultaneously and returns a function that restarts them. */
   async kill(nodes: readonly NodeName[]): Promise<() => Promise<void>> {
     const id = ++this.#id;
     const fault: Fault = { id, ...KILL, nodes };
@@ -85,10 +85,10 @@ class Lab {
     };
   }
 
-  /** Starts the whole cluster anew. Resolves with what a person is told of it. */
+  /** Resets the whole cluster and returns the lines that the user would see. */
   async reset(): Promise<readonly string[]> {
     const { lines } = await resetCluster(this.name, WATCH);
-    // Clients of the old one find nobody of theirs any more.
+    // Clients of the old cluster must not recognize the new nodes.
     expect(await this.status('n1')).toBeUndefined();
     this.#front = await attachCluster(this.name, replicaTarget({ protocol: 'hermes' }));
     return lines;
@@ -99,7 +99,7 @@ class Lab {
     await this.system.stop();
   }
 
-  /** Starts nodes again on empty disks. */
+  /** Restarts the nodes with empty disks. */
   async wipe(nodes: readonly NodeName[]): Promise<void> {
     const holder = await holderOf(this.name);
     await Promise.all(nodes.map((node) => holder.call('wipe', { node })));
@@ -115,7 +115,7 @@ const WATCH: Watch = {
   signal: new AbortController().signal,
 };
 
-/** Looks again until it holds; fails with what was seen last. */
+/** Polls until the condition holds. On timeout, fails with the last value. */
 async function eventually<T>(look: () => Promise<T>, holds: (seen: T) => boolean): Promise<T> {
   let seen = await look();
   for (let i = 0; i < 400 && !holds(seen); i++) {
@@ -130,7 +130,7 @@ const ok = ({ type }: Outcome): boolean => type === 'ok';
 const isAll = (wanted: string) => (states: readonly unknown[]) =>
   states.every((each) => each === wanted);
 
-/** Reads a key on some nodes as long as `work` lasts; what was answered. */
+/** Reads a key from the nodes while `work` runs, and returns the results. */
 async function readingDuring(
   { read }: { read: (node: NodeName) => Promise<Outcome> },
   nodes: readonly NodeName[],
@@ -147,8 +147,8 @@ async function readingDuring(
   return seen;
 }
 
-describe('promises', () => {
-  test('the memory of all is lost: LOST, neither a stale nor an empty answer; reset starts anew', async () => {
+describe('protocol guarantees', () => {
+  test('returns LOST instead of stale or empty data when all memory is lost, until a reset', async () => {
     const it = await Lab.open('all-memory');
     expect(ok(await it.write('n1', 1, 7))).toBe(true);
     const restart = await it.kill(ALL);
@@ -156,7 +156,7 @@ describe('promises', () => {
       await restart();
       await eventually(() => it.states(), isAll('lost'));
     });
-    // From the first moment on nobody says that there is nothing.
+    // No node may ever report the key as absent.
     expect(seen.filter(ok)).toEqual([]);
     for (const node of ALL) {
       expect(await it.read(node, 1)).toMatchObject({
@@ -176,7 +176,7 @@ describe('promises', () => {
     expect(await it.read('n1', 1)).toEqual({ type: 'ok', value: 9 });
   });
 
-  test('a majority is killed: the rest stops serving, and goes on when it is back', async () => {
+  test('stops serving while a majority is down and resumes when it returns', async () => {
     const it = await Lab.open('majority');
     expect(ok(await it.write('n2', 1, 7))).toBe(true);
     const restart = await it.kill(['n2', 'n3']);
@@ -186,7 +186,7 @@ describe('promises', () => {
         (read) => read.type === 'fail',
       ),
     );
-    // While its lease lasts what it holds is the truth; afterwards it says nothing.
+    // The node's data is current while its lease lasts. After that, it must not serve reads.
     for (const read of seen)
       if (ok(read)) expect(read).toEqual({ type: 'ok', value: 7 });
       else
@@ -208,14 +208,14 @@ describe('promises', () => {
     expect(await it.read('n1', 1)).toEqual({ type: 'ok', value: 9 });
   });
 
-  test('one acceptor loses its disk: it holds data, has no vote, and gets it back by reset', async () => {
+  test('lets an acceptor that lost its disk store data but not vote until it is reset', async () => {
     const it = await Lab.open('one-disk');
     expect(ok(await it.write('n1', 1, 7))).toBe(true);
     await it.wipe(['n2']);
     await eventually(() => it.states(), isAll('serving'));
     expect(await it.read('n2', 1)).toEqual({ type: 'ok', value: 7 });
     expect((await it.status('n2'))?.vote).toBe('lost');
-    // Without its vote the other two are needed: one of them alone decides nothing.
+    // Without its vote, both other acceptors are needed for a quorum.
     const restart = await it.kill(['n3']);
     await eventually(
       () => it.read('n1', 1),
@@ -224,9 +224,9 @@ describe('promises', () => {
     await restart();
     await eventually(() => it.states(), isAll('serving'));
     const { lines } = await resetNode(it.name, 'n2', WATCH);
-    expect(lines[0]).toContain('n2 takes part in decisions again');
+    expect(lines[0]).toContain('n2 can vote again');
     expect((await it.status('n2'))?.vote).toBe('yes');
-    await expect(resetNode(it.name, 'n2', WATCH)).rejects.toThrow('nothing is to be mended');
+    await expect(resetNode(it.name, 'n2', WATCH)).rejects.toThrow('nothing to repair');
     const again = await it.kill(['n3']);
     await eventually(() => it.write('n1', 1, 8), ok);
     expect(await it.read('n2', 1)).toEqual({ type: 'ok', value: 8 });
@@ -235,7 +235,7 @@ describe('promises', () => {
     expect(await it.read('n3', 1)).toEqual({ type: 'ok', value: 8 });
   });
 
-  test('a majority of acceptors lose their disks at once: all refuse, only reset helps', async () => {
+  test('rejects all requests until a reset when a majority of acceptors lose their disks', async () => {
     const it = await Lab.open('two-disks');
     expect(ok(await it.write('n1', 1, 7))).toBe(true);
     const seen = await readingDuring({ read: (node) => it.read(node, 1) }, ALL, async () => {

@@ -10,7 +10,7 @@ const fault: Fault = {
   ...{ nodes: 'leader', links: [], params: {} },
 };
 
-test('the leader is put in when the fault is applied, with all its links', async () => {
+test('substitutes the current leader and all of its links at injection time', async () => {
   const leader = async (): Promise<string> => 'n2';
   const resolved = await resolveLeader(fault, { leader }, infos);
   expect(resolved.nodes).toEqual(['n2']);
@@ -21,15 +21,17 @@ test('the leader is put in when the fault is applied, with all its links', async
   expect(await resolveLeader(kill, { leader }, infos)).toMatchObject({ nodes: ['n2'], links: [] });
 });
 
-test('other faults stay as they are; without a leader it is said', async () => {
+test('leaves other faults unchanged and rejects if there is no leader', async () => {
   const other = { ...fault, nodes: ['n3'] };
   expect(await resolveLeader(other, {}, infos)).toBe(other);
-  await expect(resolveLeader(fault, {}, infos)).rejects.toThrow('no node says');
+  await expect(resolveLeader(fault, {}, infos)).rejects.toThrow('no node reports a leader');
   const nobody = async (): Promise<undefined> => undefined;
-  await expect(resolveLeader(fault, { leader: nobody }, infos)).rejects.toThrow('no node says');
+  await expect(resolveLeader(fault, { leader: nobody }, infos)).rejects.toThrow(
+    'no node reports a leader',
+  );
 });
 
-test('the leader is whom most name, of several the lowest', () => {
+test('picks the node that most nodes name as leader, and the lowest on a tie', () => {
   expect(mostNamed([undefined, null])).toBeUndefined();
   expect(mostNamed([2, 1, 2, null])).toBe(2);
   expect(mostNamed([2, 1])).toBe(1);

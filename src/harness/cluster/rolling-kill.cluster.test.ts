@@ -1,7 +1,7 @@
 /**
- * Every node of a cluster is killed, one after the other, under load: nothing that was acknowledged is
- * lost, and the others keep serving reads. How long clients of live nodes waited is printed; it is
- * bounded by suspicion plus lease, but on a loaded machine that bound proves nothing.
+ * Kills every node in turn under load. No acknowledged write may be lost, and the other nodes must keep serving reads.
+ * The wait of clients on live nodes is printed but not asserted. It is bounded by the failure detection timeout plus
+ * the lease, but that bound does not hold on a loaded machine.
  */
 import { MEMBERSHIP_TIMING } from '../../kv/protocols/membership/timing.ts';
 import { timingOf } from '../../kv/protocols/protocol.ts';
@@ -15,7 +15,7 @@ import { RUNTIMES } from './runtimes.ts';
 import { replicaTarget } from '../../kv/target/replica.ts';
 
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];
-/** Keys that are written before and then only read. */
+/** The number of keys that are written once at the start and then only read. */
 const QUIET_KEYS = 20;
 const DOWN_MS = 2_000;
 
@@ -24,12 +24,12 @@ afterAll(() => state.remove());
 
 interface Client {
   readonly node: NodeName;
-  /** Time of each operation that ended well, ns. */
+  /** The completion time of each successful operation. */
   readonly okNs: number[];
   readonly ended: Promise<void>;
 }
 
-/** Submits operations on a node, one after the other, until `over`. */
+/** Submits operations to a node sequentially until `over` returns true. */
 function client(
   system: System,
   node: NodeName,
@@ -52,7 +52,7 @@ function client(
   return { node, okNs, ended };
 }
 
-/** The longest wait for an operation that ends well, within a span of time, ms. */
+/** Returns the longest gap between successful operations within a time span. */
 function gapMs(okNs: readonly number[], fromNs: number, toNs: number): number {
   const inside = okNs.filter((ns) => ns > fromNs && ns < toNs);
   const marks = [fromNs, ...inside, toNs];
@@ -60,7 +60,7 @@ function gapMs(okNs: readonly number[], fromNs: number, toNs: number): number {
 }
 
 test(
-  'all nodes killed in turn under load: nothing is lost, the rest serves',
+  'loses nothing and keeps serving while each node is killed in turn under load',
   { timeout: 180_000 },
   async () => {
     const system = await RUNTIMES.process.open(
@@ -140,7 +140,7 @@ test(
     const said = spans.map(({ node, fromNs, toNs }) => {
       const of = (clients: readonly Client[]): number[] =>
         clients.filter((each) => each.node !== node).map(({ okNs }) => gapMs(okNs, fromNs, toNs));
-      // Each of the others answered reads while it was down.
+      // Every other node must have served reads while this one was down.
       for (const reader of readers.filter((each) => each.node !== node))
         expect(
           reader.okNs.some((ns) => ns > fromNs && ns < toNs),

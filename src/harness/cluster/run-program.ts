@@ -1,33 +1,33 @@
-/** Runs a program to its end, without a shell. */
+/** Runs a program to completion without a shell. */
 import { spawn } from 'node:child_process';
 import { Readable, type Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 
 export interface RunOptions {
   readonly env?: NodeJS.ProcessEnv;
-  /** Written to stdin, which is then closed. */
+  /** The data for stdin, which is closed afterwards. */
   readonly input?: string | Uint8Array | AsyncIterable<Uint8Array> | undefined;
-  /** After this time the program is killed; absent: never. */
+  /** The time after which the program is killed. There is no limit by default. */
   readonly timeoutMs?: number | undefined;
-  /** Open descriptors that the program gets as 3, 4, … */
+  /** Open file descriptors that the program inherits as 3, 4 and so on. */
   readonly descriptors?: readonly number[] | undefined;
-  /** Kills the program. */
+  /** Kills the program when aborted. */
   readonly signal?: AbortSignal | undefined;
-  /** Called with stdout as it comes. */
+  /** Called with each chunk of stdout. */
   readonly onOutput?: ((text: string) => void) | undefined;
 }
 
-/** How a program ended, and what it printed. */
+/** The exit status and output of a program. */
 export interface Ended {
   readonly stdout: string;
   readonly stderr: string;
   readonly code: number | null;
   readonly signal: string | null;
-  /** Set if it could not be started, or was aborted. */
+  /** The error, if the program could not be started or was aborted. */
   readonly error?: Error;
 }
 
-/** Rejects only if the input cannot be read. */
+/** Runs a program and resolves with its result. It rejects only if the input cannot be read. */
 export async function runProgram(
   [command = '', ...args]: readonly string[],
   { env, input = '', timeoutMs, descriptors = [], signal, onOutput }: RunOptions,
@@ -49,13 +49,13 @@ export async function runProgram(
     child.on('error', (error) => resolve({ stdout, stderr, code: null, signal: null, error }));
     child.on('close', (code, by) => resolve({ stdout, stderr, code, signal: by }));
   });
-  // Without a free descriptor there is no stdin, and `ended` says so.
+  // If no file descriptor is free, there is no stdin, and `exited` reports the error.
   const stdin = child.stdin as Writable | undefined;
   const [how] = await Promise.all([ended, stdin && feed(stdin, input)]);
   return how;
 }
 
-/** A program that ends without reading its input says why by its exit code. */
+/** These errors mean that the program exited without reading its input. Its exit code explains why. */
 const UNREAD = ['EPIPE', 'ECONNRESET', 'ERR_STREAM_PREMATURE_CLOSE'];
 
 async function feed(stdin: Writable, input: NonNullable<RunOptions['input']>): Promise<void> {

@@ -62,7 +62,7 @@ async function open(kind: RuntimeName): Promise<Subject> {
 conforms({
   name: 'process',
   open: () => open('process'),
-  skips: [{ test: 'loss of packets is counted', why: 'TCP over loopback has no packets to lose' }],
+  skips: [{ test: 'counts lost packets', why: 'packets cannot be dropped on loopback' }],
 });
 conforms({
   name: 'netns',
@@ -78,7 +78,7 @@ conforms({
   unavailable: noEngine,
 });
 
-/** Faults of a system whose links run without the proxy. */
+/** Returns helpers that inject faults into a system with direct links. */
 function faultsOf(system: System) {
   const links: Link[] = [
     ['n1', 'n2'],
@@ -93,7 +93,7 @@ function faultsOf(system: System) {
   return { inject, undo };
 }
 
-/** Checks that the cluster listens on loopback alone on this machine, and that no replica on it runs as root. */
+/** Asserts that the cluster listens only on loopback and that no local replica runs as root. */
 async function expectIsolated(): Promise<void> {
   if (process.platform !== 'linux') return;
   const pids = processesOf(state.root);
@@ -106,7 +106,7 @@ async function expectIsolated(): Promise<void> {
 }
 
 describe('direct links', () => {
-  test('process: what needs the link proxy is reported as impossible', async () => {
+  test('process: reports faults that need the link proxy as unsupported', async () => {
     const system = await openSystem('process', 'direct', 'direct');
     await expectIsolated();
     const { inject } = faultsOf(system);
@@ -125,27 +125,31 @@ describe('direct links', () => {
     ['docker', noEngine],
   ] as const;
   for (const [kind, missing] of places) {
-    test.skipIf(missing !== undefined)(`${kind}: packets are cut, connections killed`, async () => {
-      const system = await openSystem(kind, 'direct', 'direct');
-      await expectIsolated();
-      const { inject, undo } = faultsOf(system);
-      expect(system.capabilities.messages).toMatch(/link proxy/);
-      expect(system.capabilities.partition).toBe(true);
-      expect((await inject('partition', 'links')).error).toBeUndefined();
-      await new Promise((resolve) => setTimeout(resolve, 500));
-      const report = await undo();
-      expect(report.bitten).toBe(true);
-      expect(report.counters['packets']).toBeGreaterThan(0);
-      // The link comes back within its own pause between attempts, and is killed again.
-      const killed = async (): Promise<boolean> => {
-        const { bitten } = await inject('disconnect', 'links');
-        await undo();
-        return bitten;
-      };
-      let tries = 0;
-      while (!(await killed()) && tries++ < 50) await new Promise((done) => setTimeout(done, 100));
-      expect(tries).toBeLessThan(50);
-      await system.stop();
-    });
+    test.skipIf(missing !== undefined)(
+      `${kind}: drops packets and resets connections`,
+      async () => {
+        const system = await openSystem(kind, 'direct', 'direct');
+        await expectIsolated();
+        const { inject, undo } = faultsOf(system);
+        expect(system.capabilities.messages).toMatch(/link proxy/);
+        expect(system.capabilities.partition).toBe(true);
+        expect((await inject('partition', 'links')).error).toBeUndefined();
+        await new Promise((resolve) => setTimeout(resolve, 500));
+        const report = await undo();
+        expect(report.bitten).toBe(true);
+        expect(report.counters['packets']).toBeGreaterThan(0);
+        // The link reconnects within its retry interval and is then reset again.
+        const killed = async (): Promise<boolean> => {
+          const { bitten } = await inject('disconnect', 'links');
+          await undo();
+          return bitten;
+        };
+        let tries = 0;
+        while (!(await killed()) && tries++ < 50)
+          await new Promise((done) => setTimeout(done, 100));
+        expect(tries).toBeLessThan(50);
+        await system.stop();
+      },
+    );
   }
 });

@@ -1,6 +1,6 @@
 /**
- * The runtimes of real programs: `process` (plain processes on loopback), `netns` (a network namespace for each node)
- * and `docker` (a container for each node).
+ * Defines the runtimes for real processes: `process` (plain processes on loopback), `netns` (a network namespace per
+ * node) and `docker` (a container per node).
  */
 import { didYouMean } from '../../base/nearest.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -21,13 +21,13 @@ import { FRAME_FORMAT } from '../wire/frames.ts';
 export const RUNTIME_NAMES = ['process', 'netns', 'docker'] as const;
 export type RuntimeName = (typeof RUNTIME_NAMES)[number];
 
-/** Plain processes on loopback; needs nothing. */
+/** Runs nodes as plain processes on loopback. It has no requirements. */
 export const processRuntime = runtimeBy('process', (target, links) => ({
   runtime: 'process',
   capabilities: able(target, links, undefined),
 }));
 
-/** A network namespace for each program; Linux, as root or where users may make namespaces. */
+/** Runs each node in its own network namespace. It requires Linux, and either root or user namespaces. */
 export const netnsRuntime = runtimeBy('netns', async (target, links) => {
   const probe = await usable();
   return {
@@ -38,7 +38,7 @@ export const netnsRuntime = runtimeBy('netns', async (target, links) => {
   };
 });
 
-/** A container for each program, on whichever engine the settings choose. Needs a Docker engine. */
+/** Returns a runtime that runs each node in a container on the Docker engine that the settings select. */
 export function dockerRuntime(settings: DockerSettings = {}): Runtime {
   return runtimeBy('docker', (target, links, onStep) =>
     dockerAbility(target, links, settings, onStep),
@@ -47,7 +47,7 @@ export function dockerRuntime(settings: DockerSettings = {}): Runtime {
 
 /** The user's settings for where nodes run. */
 export interface PlaceSettings extends DockerSettings {
-  /** Names of other machines, on which the nodes run. */
+  /** The remote hosts on which to run the nodes. */
   readonly hosts?: readonly string[] | undefined;
 }
 
@@ -57,18 +57,18 @@ export const RUNTIMES: Readonly<Record<RuntimeName, Runtime>> = {
   docker: dockerRuntime(),
 };
 
-/** The best runtime on this machine, and why. */
+/** Returns the best runtime for this machine and the reason for the choice. */
 export async function bestRuntime(): Promise<{ runtime: Runtime; why: string }> {
   const probe = await netnsProbe();
   const trouble = netnsTrouble(probe);
   return trouble === undefined
-    ? { runtime: netnsRuntime, why: 'network namespaces work here' }
+    ? { runtime: netnsRuntime, why: 'network namespaces are available' }
     : { runtime: processRuntime, why: `no network namespaces: ${trouble.why}` };
 }
 
 /**
- * The runtime with this name; `auto`: the best one here. Throws a `UserError` on any other name, and on settings for
- * containers if the runtime has none.
+ * Returns the named runtime, or the best available one for `auto`. Throws a `UserError` for an unknown name, or for
+ * settings that the runtime does not support.
  */
 export async function runtimeOf(
   name: string,
@@ -88,18 +88,18 @@ export async function runtimeOf(
   const real = ['auto', ...RUNTIME_NAMES];
   if (name === 'sim')
     throw new UserError(
-      'in virtual time (sim) no cluster stays: it is a runtime of hermes fuzz.',
+      '--runtime sim works only with hermes fuzz; it cannot keep a cluster running.',
       `Choose ${real.join(', ')}.`,
     );
   throw new UserError(
-    `there is no runtime "${name}".`,
-    `${didYouMean(name, [...real, 'sim'])}Choose ${real.join(', ')}, or for hermes fuzz also sim.`,
+    `unknown runtime "${name}".`,
+    `${didYouMean(name, [...real, 'sim'])}Choose ${real.join(', ')}, or sim (hermes fuzz only).`,
   );
 }
 
 let probed: Promise<NetnsProbe> | undefined;
 
-/** Measured once in the life of this process. */
+/** Probes network namespaces once per process. */
 function netnsProbe(): Promise<NetnsProbe> {
   probed ??= probeNetns();
   return probed;
@@ -110,12 +110,12 @@ async function usable(): Promise<NetnsProbe> {
   const trouble = netnsTrouble(probe);
   if (trouble === undefined) return probe;
   throw new UserError(
-    `network namespaces cannot be used here: ${trouble.why}.`,
+    `network namespaces are unavailable: ${trouble.why}.`,
     `${trouble.mend} Or use --runtime process, which needs no privileges.`,
   );
 }
 
-/** Chooses the engine, builds the image if it must, and finds out which faults work there. */
+/** Selects the engine, builds the images if necessary, and probes which faults the engine supports. */
 async function dockerAbility(
   target: Target,
   links: RuntimeOptions['links'],
@@ -132,8 +132,8 @@ async function dockerAbility(
   const means = known ?? (await measurePacketMeans(engine, image, onStep));
   if (means.drop !== true) {
     throw new UserError(
-      `the engine's kernel drops no packets for a container: ${means.drop}.`,
-      'On its host, as root: modprobe -a nf_tables ip_tables. Or use --runtime process.',
+      `the Docker host's kernel cannot drop packets in a container: ${means.drop}.`,
+      'On the Docker host, run as root: modprobe -a nf_tables ip_tables. Or use --runtime process.',
     );
   }
   return {
@@ -148,7 +148,7 @@ async function dockerAbility(
   };
 }
 
-/** Which build of another system runs in containers; undefined: the target names no programs. */
+/** Returns the build of an external system in its container image, or undefined if the target needs no programs. */
 export async function buildInImage(
   target: Target,
   settings: DockerSettings,
@@ -163,6 +163,6 @@ export async function buildInImage(
 function foreignFrames({ frames }: Target): { messages?: string } {
   if (frames === undefined || frames === FRAME_FORMAT) return {};
   return {
-    messages: "in containers the link proxy knows the messages of hermes's own replicas only",
+    messages: "in containers, the link proxy understands only the built-in store's messages",
   };
 }

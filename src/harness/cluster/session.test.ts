@@ -8,7 +8,7 @@ const WRITE: Op = { f: 'write', key: 1, value: 5 };
 const ADD: Op = { f: 'add', key: 1, value: 5 };
 const TXN: Op = { f: 'txn', key: 1, value: [['r', 1, null]] };
 
-/** A target whose clients answer as the test says, and that counts its connections. */
+/** A target whose clients respond as the test dictates, and which counts its connections. */
 class Fake {
   connections = 0;
   refuse = false;
@@ -37,7 +37,7 @@ const up = (session: ClusterSession): Promise<void> =>
 const submit = (session: ClusterSession, op: Op): Promise<Outcome> =>
   new Promise((resolve) => session.submit(op, resolve));
 
-describe('a session', () => {
+describe('ClusterSession', () => {
   const cases: [string, Op, () => Promise<Outcome | Value>, Outcome][] = [
     ['a value is ok', READ, async () => 7, { type: 'ok', value: 7 }],
     ['absent is ok', READ, async () => null, { type: 'ok', value: null }],
@@ -82,7 +82,7 @@ describe('a session', () => {
     session.close();
   });
 
-  test('after a lost operation comes a new connection, and nothing is sent again', async () => {
+  test('reconnects after a lost operation and never resends it', async () => {
     const fake = new Fake();
     let asked = 0;
     fake.answer = () => (++asked, Promise.reject(new Error('reset')));
@@ -99,7 +99,7 @@ describe('a session', () => {
     expect(fake.closed).toEqual([1, 2]);
   });
 
-  test('a connection that is lost while idle is replaced', async () => {
+  test('replaces a connection that is lost while idle', async () => {
     const fake = new Fake();
     const session = fake.session();
     const ups = vi.fn();
@@ -110,7 +110,7 @@ describe('a session', () => {
     session.close();
   });
 
-  test('tries until somebody listens', async () => {
+  test('retries until the node is listening', async () => {
     const fake = new Fake();
     fake.refuse = true;
     const session = fake.session();
@@ -120,7 +120,7 @@ describe('a session', () => {
     session.close();
   });
 
-  test('an answer after the time-out changes nothing', async () => {
+  test('ignores a response that arrives after the timeout', async () => {
     const fake = new Fake();
     let late: (value: Value) => void = () => {};
     fake.answer = () => new Promise((resolve) => (late = resolve));
@@ -135,7 +135,7 @@ describe('a session', () => {
     session.close();
   });
 
-  test('closed in an operation, it never calls back', async () => {
+  test('never calls back if it is closed during an operation', async () => {
     const fake = new Fake();
     fake.answer = () => new Promise(() => {});
     const session = fake.session(30);

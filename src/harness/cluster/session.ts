@@ -1,6 +1,6 @@
 /**
- * A client's connection to one node. It is made again when it is lost, carries one operation at a time, and never
- * sends anything twice.
+ * A client's connection to one node. It reconnects when the connection is lost, carries one operation at a time and
+ * never resends an operation.
  */
 import { outcomeOfAnswer, outcomeOfThrown } from '../../base/answer.ts';
 import { isProgrammingError } from '../../base/client-error.ts';
@@ -9,13 +9,12 @@ import { NOT_CONNECTED, outcomeOfSilence } from '../../base/outcomes.ts';
 import { redact } from '../../base/secrets.ts';
 import type { Client, NodeInfo, Session, Target } from '../target.ts';
 
-/** Pause between two attempts to connect, in ms. */
+/** The delay between connection attempts. */
 const RETRY_MS = 100;
-/** How long one attempt may take, in ms. */
 const CONNECT_WITHIN_MS = 1_000;
 /**
- * Default of `clientTimeoutMs`. It is longer than the replica's own time limit, so that the replica mostly reports
- * the outcome itself.
+ * The default for `clientTimeoutMs`. It exceeds the replica's own timeout, so that the replica usually reports the
+ * outcome itself.
  */
 export const CLIENT_TIMEOUT_MS = 1_500;
 
@@ -30,13 +29,13 @@ export class ClusterSession implements Session {
   #up: (() => void)[] = [];
   #closed = false;
   #busy = false;
-  /** The connection was lost during an operation, whose outcome may still become known. */
+  /** Whether the connection was lost during an operation whose outcome may still arrive. */
   #gone = false;
   #retry: NodeJS.Timeout | undefined;
-  /** Aborts the operation in flight, whose outcome nobody waits for any more. */
+  /** Aborts the in-flight operation when its outcome is no longer needed. */
   #drop: () => void = () => {};
 
-  /** `onError` receives every error of `connect`, and the programming errors of `invoke`. */
+  /** `onError` receives every error from `connect`, and programming errors from `invoke`. */
   constructor(
     target: Target,
     node: NodeInfo,
@@ -61,7 +60,7 @@ export class ClusterSession implements Session {
       queueMicrotask(() => done(NOT_CONNECTED));
       return;
     }
-    if (this.#busy) throw new Error('a session carries one operation at a time');
+    if (this.#busy) throw new Error('a session allows only one operation in flight');
     this.#busy = true;
     const abort = new AbortController();
     const end = (outcome: Outcome, lost: boolean): void => {
@@ -90,7 +89,7 @@ export class ClusterSession implements Session {
     );
   }
 
-  /** From now on the node is asked nothing more; an operation in flight comes to its end. */
+  /** Stops accepting operations. An operation in flight is allowed to finish. */
   retire(): void {
     this.#closed = true;
   }
@@ -139,7 +138,7 @@ export class ClusterSession implements Session {
   }
 }
 
-/** Rejects with whatever the client throws, even synchronously. */
+/** Invokes an operation. Any error that the client throws, even synchronously, becomes a rejection. */
 async function invoke(client: Client, op: Op, signal: AbortSignal): Promise<Outcome> {
   const outcome = outcomeOfAnswer(op, await client.invoke(op, signal));
   return outcome.type === 'ok' ? outcome : { ...outcome, error: redact(String(outcome.error)) };

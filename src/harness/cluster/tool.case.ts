@@ -1,6 +1,6 @@
 /**
- * A process that opens a cluster of echo nodes, pauses one, says so, and waits to be killed: for the
- * tests of what a SIGKILL leaves. Arguments: runtime, name, `keep` or `own`.
+ * A process for the SIGKILL tests. It starts a cluster of echo nodes, pauses one, prints a line and waits to be killed.
+ * Its arguments are the runtime, the cluster name, and `keep` or `own`.
  */
 import target from './echo-node.case.ts';
 import { RUNTIMES, type RuntimeName } from './runtimes.ts';

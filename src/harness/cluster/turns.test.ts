@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { Turns } from './turns.ts';
 
-test('orders on one container follow each other, also after one that failed; others do not wait', async () => {
+test('serializes tasks with the same key, even after a failure, without blocking other keys', async () => {
   const turns = new Turns();
   const said: string[] = [];
   let release = (): void => {};

@@ -1,8 +1,8 @@
-/** Work that takes turns: for each name, one piece of work at a time. */
+/** Serializes asynchronous tasks by key. */
 export class Turns {
   readonly #last = new Map<string, Promise<unknown>>();
 
-  /** Runs `act` when everything that was asked for before under this name has ended, however it ended. */
+  /** Runs `act` after all earlier tasks with this key have settled. */
   take<T>(name: string, act: () => Promise<T>): Promise<T> {
     const before = this.#last.get(name) ?? Promise.resolve();
     const turn = before.then(act, act);
@@ -10,7 +10,7 @@ export class Turns {
     return turn;
   }
 
-  /** The next work under this name waits for nothing. */
+  /** Discards the queue of a key, so that its next task starts immediately. */
   forget(name: string): void {
     this.#last.delete(name);
   }

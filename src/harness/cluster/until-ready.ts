@@ -1,16 +1,16 @@
-/** Waiting for a node: the target is asked again until it says yes. */
+/** Polls a target until a node is ready, responds or has recovered. */
 import { aborted } from '../../base/aborted.ts';
 import { describeError, targetError } from '../../base/client-error.ts';
 import type { NodeInfo, Target } from '../target.ts';
 
-/** Pause between two questions, in ms. It grows, so that a slow node is not kept busy with answers. */
+/** The polling interval grows from the first value to the second, so that a slow node is not flooded. */
 const ASK_AGAIN_MS = 5;
 const ASK_AT_MOST_MS = 50;
 
-/** Resolves when the target calls the node ready. Rejects, with what it said last, when `signal` aborts. */
+/** Resolves when the target reports the node as ready. If `signal` aborts, rejects with the last error. */
 export function untilReady(target: Target, node: NodeInfo, signal: AbortSignal): Promise<void> {
   const ready = async (): Promise<void> => target.ready(node, signal);
-  // A `TypeError` may come from the incomplete response of a starting node, but a `ReferenceError` never passes.
+  // A `TypeError` may come from the incomplete response of a starting node, but a `ReferenceError` is never transient.
   const ask = (): Promise<unknown> =>
     ready().catch((error: unknown) => {
       if (error instanceof ReferenceError) return error;
@@ -22,8 +22,8 @@ export function untilReady(target: Target, node: NodeInfo, signal: AbortSignal):
 }
 
 /**
- * Resolves when the node reports its status, whether it serves or not; for a target without `status`, when the node
- * is ready.
+ * Resolves when the node reports a status, whether or not it is serving. For a target without `status`, it waits until
+ * the node is ready.
  */
 export async function untilAnswers(
   target: Target,
@@ -32,16 +32,16 @@ export async function untilAnswers(
 ): Promise<void> {
   const ask = (): Promise<unknown> =>
     target.status === undefined ? target.ready(node, signal) : target.status(node, signal);
-  await until(ask, `${node.name} does not answer`, signal);
+  await until(ask, `${node.name} is not responding`, signal);
 }
 
-/** Resolves when the system has recovered from faults, as its target sees it. */
+/** Resolves when the target reports that the system has recovered from faults. */
 export async function untilSettled(
   target: Target,
   nodes: readonly NodeInfo[],
   signal: AbortSignal,
 ): Promise<void> {
-  await until(async () => target.settled?.(nodes, signal), 'it has not come to rest', signal);
+  await until(async () => target.settled?.(nodes, signal), 'the system has not recovered', signal);
 }
 
 async function until(
@@ -49,7 +49,7 @@ async function until(
   what: string,
   signal: AbortSignal,
 ): Promise<unknown> {
-  let said = 'no answer';
+  let said = 'no response';
   // A target that ignores the signal must not make hermes wait forever.
   const timeout = aborted(signal);
   timeout.catch(() => {});

@@ -1,10 +1,10 @@
-/** Ready-made parts of kinds of faults: how they begin. */
+/** Reusable implementations of a fault kind's `begin` step. */
 import type { NodeName } from '../../base/operation.ts';
 import type { KindOfFault, OnLink } from './kind.ts';
 import type { Applied } from './place.ts';
 import { carryOut, settled, type Work } from './work.ts';
 
-/** Carries out a fault by applying `onLink` to each of its links. */
+/** Implements a fault by applying `onLink` to each of its links. */
 export function throughLinks(onLink: OnLink): Pick<KindOfFault, 'begin' | 'onLink'> {
   return {
     onLink,
@@ -19,20 +19,20 @@ export function throughLinks(onLink: OnLink): Pick<KindOfFault, 'begin' | 'onLin
   };
 }
 
-/** Carries out a fault `inside` the programs of its nodes. */
+/** Implements a fault inside the processes of its nodes. */
 export const insidePrograms: KindOfFault['begin'] = function* (on, { programs }, keeper) {
   Object.assign(on.counters, yield* programs.disturb(on.fault, on.nodes));
   on.undo = function* () {
     try {
       Object.assign(on.counters, yield* programs.mend(on.fault.id, keeper));
     } catch (error) {
-      // The fault is over even so: a program that did not answer now ends it as soon as it does.
+      // The fault is healed regardless, because an unresponsive node clears it as soon as it responds.
       on.error = (error as Error).message;
     }
   };
 };
 
-/** Begins work that goes on while the fault is on. If it fails, that is the error of the fault. */
+/** Starts background work for the duration of a fault. A failure becomes the fault's error. */
 export function meanwhile(on: Applied, work: Work<void>): void {
   carryOut(
     work,
@@ -42,8 +42,8 @@ export function meanwhile(on: Applied, work: Work<void>): void {
 }
 
 /**
- * Runs `act` on all nodes that the fault strikes, and returns those where it gave true. If it fails on some nodes,
- * the fault stands on the others; if it fails on all, this throws.
+ * Runs `act` on all of the fault's nodes and returns those for which it yielded true. If it fails on some nodes, the
+ * fault stays active on the rest. If it fails on all, this throws.
  */
 export function* each(
   on: Applied,

@@ -17,13 +17,13 @@ const deviation = (xs: readonly number[]): number => {
 };
 
 describe('delays', () => {
-  test('uniform: from the delay to the delay and the jitter', () => {
+  test('uniform: lie between the delay and the delay plus the jitter', () => {
     const drawn = draws('uniform');
     expect([Math.min(...drawn), Math.max(...drawn)]).toEqual([DELAY, DELAY + JITTER]);
     expect(mean(drawn)).toBeCloseTo(DELAY + JITTER / 2, 0);
   });
 
-  test('normal: the delay on average, the jitter as deviation, and as many below as above', () => {
+  test('normal: are symmetric around the delay, with the jitter as standard deviation', () => {
     const drawn = draws('normal');
     expect(Math.abs(mean(drawn) - DELAY)).toBeLessThan(1);
     expect(Math.abs(deviation(drawn) - JITTER)).toBeLessThan(1);
@@ -31,7 +31,7 @@ describe('delays', () => {
     expect(Math.abs(below - 0.5)).toBeLessThan(0.02);
   });
 
-  test('pareto: most a little shorter than the delay, few much longer', () => {
+  test('pareto: are mostly slightly below the delay, with a long tail', () => {
     const drawn = draws('pareto');
     expect(Math.abs(mean(drawn) - DELAY)).toBeLessThan(2);
     expect(Math.min(...drawn)).toBeGreaterThanOrEqual(DELAY - (2 / 3) * JITTER - 0.1);
@@ -40,7 +40,7 @@ describe('delays', () => {
     expect(drawn.some((ms) => ms > DELAY + 2 * JITTER)).toBe(true);
   });
 
-  test('are never negative, and the same generator gives the same ones', () => {
+  test('are never negative and are deterministic for a seed', () => {
     for (const distribution of DISTRIBUTIONS) {
       const chance = random(1);
       const again = random(1);
@@ -53,7 +53,7 @@ describe('delays', () => {
     }
   });
 
-  test('a parameter names one by its number; any other number means uniform', () => {
+  test('selects a distribution by number and defaults to uniform', () => {
     expect([0, 1, 2, 3, undefined].map(distributionOf)).toEqual([
       'uniform',
       'normal',

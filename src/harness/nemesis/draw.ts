@@ -1,10 +1,13 @@
-/** How faults choose the nodes and links that they strike. Pure: the random generator is an argument. */
+/**
+ * Chooses the nodes and links that a fault affects. The functions are pure, because the random generator is an
+ * argument.
+ */
 import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import type { ShapeOfFault } from './kind.ts';
 import type { Draw, Link, Params, Strike } from './strike.ts';
 
-/** All links between two groups of nodes, in both directions. */
+/** Returns all links between two groups of nodes, in both directions. */
 export function cut(left: readonly NodeName[], right: readonly NodeName[]): Link[] {
   return left.flatMap((a) =>
     right.flatMap((b): Link[] => [
@@ -26,10 +29,10 @@ export function inOrder(some: readonly NodeName[], all: readonly NodeName[]): No
   return all.filter((node) => some.includes(node));
 }
 
-/** How many of `n` nodes can fail while the others are a majority. */
+/** Returns how many of `n` nodes can fail while the rest still form a majority. */
 export const minority = (n: number): number => Math.floor((n - 1) / 2);
 
-/** Draws pairs of nodes, and strikes the links between them in both directions. */
+/** Selects the links between random pairs of nodes, in both directions. */
 export const somePairs: Draw = (random, nodes) => {
   const pairs = random.shuffle(pairsOf(nodes));
   if (pairs.length === 0) return undefined;
@@ -48,7 +51,7 @@ function pickSome(random: Random, count: number, nodes: readonly NodeName[]): No
   return inOrder(random.shuffle(nodes).slice(0, count), nodes);
 }
 
-/** Draws as many random nodes as `size` says. */
+/** Selects as many random nodes as `size` returns. */
 function someNodes(size: (random: Random, n: number) => number): Draw {
   return (random, nodes) => {
     const count = size(random, nodes.length);
@@ -65,7 +68,7 @@ export const GROUPS = {
   all: someNodes((_, n) => n),
 };
 
-/** A shape for each of the groups, which draws what `change` makes of the group. */
+/** Returns one shape per group size. Each selects a group and passes it through `change`. */
 export function perGroup(
   change: (random: Random, group: Strike) => Strike,
 ): Readonly<Record<keyof typeof GROUPS, ShapeOfFault>> {
@@ -83,7 +86,7 @@ export function perGroup(
   };
 }
 
-/** Draws some nodes, in half of the cases just one, and the parameters for them. */
+/** Selects random nodes and their parameters. At least half of the time it selects a single node. */
 export function onSome(params: (random: Random) => Params): Draw {
   return (random, nodes) => {
     const count = random.chance(1, 2) ? 1 : random.between(1, nodes.length);
@@ -91,7 +94,7 @@ export function onSome(params: (random: Random) => Params): Draw {
   };
 }
 
-/** Draws links and the parameters for them: all links, all links of one node, or some single directions. */
+/** Selects links and their parameters: all links, all links of one node, or some individual directions. */
 export function onLinks(
   params: (random: Random, links: readonly Link[], nodes: readonly NodeName[]) => Params,
 ): Draw {
@@ -103,7 +106,7 @@ export function onLinks(
   };
 }
 
-/** No links where there is only one node. */
+/** Returns no links if there is only one node. */
 function someLinks(random: Random, nodes: readonly NodeName[]): Link[] {
   const all = allLinks(nodes);
   const how = random.below(4);
@@ -116,9 +119,9 @@ function someLinks(random: Random, nodes: readonly NodeName[]): Link[] {
 }
 
 /**
- * A delay of 5 to 120 ms each way. Half of them are below 20 ms, since slow messages meet fewer races. Delays of up
- * to 1 s come only where all links share one node: a lease counts from its request, so a majority that is this slow
- * would lose its lease.
+ * Picks a one-way delay of 5 to 120 ms. Half are below 20 ms, because slow messages expose fewer races. Delays of up to
+ * 1 s occur only if all links share one node, because a lease runs from its request and a majority this slow would lose
+ * its leases.
  */
 export function someDelay(
   random: Random,

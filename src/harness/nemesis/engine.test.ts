@@ -9,7 +9,7 @@ import { carryOut, type Work } from './work.ts';
 
 const NAMES = ['n1', 'n2', 'n3'];
 
-/** An engine on a place of its own, and a way to see how a report turns out in the end. */
+/** Creates an engine on a fake site, with helpers that return the final report of each call. */
 function lab(holdsTheDead = true) {
   const at = new Lab(holdsTheDead);
   const engine = new FaultEngine(at);
@@ -37,19 +37,19 @@ function lab(holdsTheDead = true) {
 const kill = (id: number, nodes: readonly NodeName[], survivors = 0): Fault =>
   faultOf(id, { kind: 'kill', nodes, params: survivors === 0 ? {} : { survivors } });
 
-describe('a node that two faults strike', () => {
-  test('is down until both kills are over, whichever ends first', () => {
+describe('a node affected by two faults', () => {
+  test('stays down until both kills are healed, in either order', () => {
     const { at, inject, undo } = lab();
     expect(inject(kill(1, ['n2']))).toMatchObject({ nodes: ['n2'], bitten: true });
     expect(inject(kill(2, ['n1', 'n2']))).toMatchObject({ nodes: ['n1'], counters: { killed: 1 } });
     expect(undo(1)).toMatchObject({ counters: { restarted: 0 } });
     expect([...at.dead].toSorted()).toEqual(['n1', 'n2']);
-    // n2 was down already when the second one came; it is the last that keeps it so.
+    // n2 was already down when the second kill came, and that kill is the last to keep it down.
     expect(undo(2)).toMatchObject({ counters: { killed: 1, restarted: 2 } });
     expect(at.dead.size).toBe(0);
   });
 
-  test('in virtual time is kept down only by the one that killed it', () => {
+  test('is kept down only by the kill that took effect in virtual time', () => {
     const { at, inject, undo } = lab(false);
     inject(kill(1, ['n2']));
     inject(kill(2, ['n1', 'n2']));
@@ -57,7 +57,7 @@ describe('a node that two faults strike', () => {
     expect([...at.dead]).toEqual(['n1']);
   });
 
-  test('goes on when its place says so: each pause is told by its number', () => {
+  test('resumes when the site decides, which receives the id of each pause', () => {
     const { at, inject, undo } = lab();
     for (const id of [1, 2]) inject(faultOf(id, { kind: 'pause', nodes: ['n1'] }));
     at.pass(200);
@@ -66,8 +66,8 @@ describe('a node that two faults strike', () => {
   });
 });
 
-describe('a fault that takes memory', () => {
-  test('strikes whom it names while another holds the data', () => {
+describe('a fault that destroys in-memory data', () => {
+  test('kills the named nodes while another node has the data', () => {
     const { at, engine, inject, undo } = lab();
     expect(inject(kill(1, ['n1', 'n2'], 1))).toMatchObject({ nodes: ['n1', 'n2'] });
     expect(engine.keepsDown('n1')).toBe(true);
@@ -76,7 +76,7 @@ describe('a fault that takes memory', () => {
     expect(at.log).toEqual(['kill n1', 'kill n2', 'start n1', 'start n2']);
   });
 
-  test('spares the last that does, and says so', () => {
+  test('spares the last node that has the data and reports that', () => {
     const { at, inject, undo } = lab();
     at.says = () => [status('n2'), status('n3', { state: 'joining' })];
     const report = inject(kill(1, ['n2', 'n3'], 1));
@@ -86,7 +86,7 @@ describe('a fault that takes memory', () => {
     expect(at.log).toEqual(['kill n3']);
   });
 
-  test('does not count on a node that another fault may take at the same time', () => {
+  test('does not rely on a node that a concurrent fault may kill', () => {
     const { at, engine } = lab();
     at.says = () => [status('n1'), status('n2')];
     const said: FaultReport[] = [];
@@ -104,7 +104,7 @@ describe('a fault that takes memory', () => {
     expect(at.log).toEqual(['kill n1']);
   });
 
-  test('spares nobody by hand, nor where the nodes cannot be asked', () => {
+  test('spares no node if it is manual or the nodes report no status', () => {
     const byHand = lab();
     byHand.at.says = () => [status('n1')];
     expect(byHand.inject(kill(1, ['n1']))).toMatchObject({ nodes: ['n1'] });
@@ -114,7 +114,7 @@ describe('a fault that takes memory', () => {
   });
 });
 
-test('a roll goes from one to the next when that is back, and ends with the last one started', () => {
+test('rolls to the next node once the previous one has recovered, and ends with all nodes running', () => {
   const { at, engine, inject, undo } = lab();
   const roll = { ...kill(5, NAMES, 1), shape: 'rolling' };
   expect(inject(roll)).toMatchObject({ bitten: true, counters: { killed: 1 } });
@@ -134,7 +134,7 @@ test('a roll goes from one to the next when that is back, and ends with the last
   expect(at.log).toHaveLength(length);
 });
 
-test('a roll that ends at any moment, in the middle of a strike too, leaves nobody dead', () => {
+test('leaves no node down when a roll is healed at any moment, even mid-kill', () => {
   for (let ms = 0; ms < 620; ms++) {
     const { at, inject, undo } = lab();
     inject({ ...kill(5, NAMES, 1), shape: 'rolling' });
@@ -147,7 +147,7 @@ test('a roll that ends at any moment, in the middle of a strike too, leaves nobo
   }
 });
 
-test('others die late in the time of one that is cut off, and are back before it hears them', () => {
+test("kills other nodes late in a node's isolation and restarts them before it reconnects", () => {
   const { at, inject, undo } = lab();
   const fault = faultOf(5, {
     kind: 'partition',
@@ -176,7 +176,7 @@ test('others die late in the time of one that is cut off, and are back before it
   undo(5);
 });
 
-test('where nodes say nothing of their data, a roll waits until the last one serves', () => {
+test('waits until the previous node serves if nodes do not report their data', () => {
   const { at, inject, undo } = lab();
   at.says = () => undefined;
   at.starting.add('n1');
@@ -190,7 +190,7 @@ test('where nodes say nothing of their data, a roll waits until the last one ser
   undo(5);
 });
 
-test('a fault that could not be taken back is still on, and can be undone again', () => {
+test('keeps a fault active if healing fails, and allows a retry', () => {
   const { at, inject, undo } = lab();
   at.stuck = 2;
   const cut = faultOf(5, { kind: 'partition', links: [['n1', 'n2']] });
@@ -200,34 +200,34 @@ test('a fault that could not be taken back is still on, and can be undone again'
     expect(report).toMatchObject({ id: 5, left: true, bitten: false });
     expect(report.error).toBe('it is still on: n2: iptables: resource temporarily unavailable');
   }
-  expect(inject(cut)).toMatchObject({ error: 'fault 5 is on already' });
+  expect(inject(cut)).toMatchObject({ error: 'fault 5 is already active' });
   const last = undo(5);
   expect(last).toMatchObject({ bitten: true, counters: { packets: 7 } });
   expect(last).not.toHaveProperty('left');
-  expect(undo(5)).toMatchObject({ error: 'no fault 5 is on' });
+  expect(undo(5)).toMatchObject({ error: 'fault 5 is not active' });
 });
 
-test('what cannot be done is an error, and on some of the nodes alone is counted', () => {
+test('reports total failure as an error and counts partial failure', () => {
   const { inject, undo } = lab();
   expect(inject(kill(1, ['n9']))).toMatchObject({ bitten: false, error: 'there is no node n9' });
-  expect(undo(1).error).toBe('no fault 1 is on');
+  expect(undo(1).error).toBe('fault 1 is not active');
   const some = inject(kill(1, ['n1', 'n9']));
   expect(some).toMatchObject({ bitten: true, nodes: ['n1'], counters: { killed: 1, failed: 1 } });
   const dance = inject(faultOf(2, { kind: 'member', shape: 'dance' }));
-  expect(dance).toMatchObject({ error: 'nothing here can carry out "member:dance"' });
+  expect(dance).toMatchObject({ error: 'this runtime does not support "member:dance"' });
 });
 
-test('whoever leads is struck, with all links where it is a partition', () => {
+test('targets the current leader, and all of its links for a partition', () => {
   const { at, inject } = lab();
   const cut = faultOf(1, { kind: 'partition', shape: 'leader', nodes: 'leader' });
-  expect(inject(cut)).toMatchObject({ error: 'no node says who the leader is' });
+  expect(inject(cut)).toMatchObject({ error: 'no node reports a leader' });
   at.says = () => NAMES.map((name) => status(name, { leader: 1 }));
   expect(inject(cut).nodes).toEqual(['n2']);
   expect(inject({ ...cut, id: 2 }).links).toHaveLength(4);
   expect(inject({ ...cut, id: 3, kind: 'kill' })).toMatchObject({ nodes: ['n2'], links: [] });
 });
 
-test('one that is replaced comes back, and the new one goes', () => {
+test('restores a replaced node and removes its replacement on heal', () => {
   const { at, inject, undo } = lab();
   const replace = faultOf(1, { kind: 'member', shape: 'replace', nodes: ['n2'] });
   expect(inject(replace)).toMatchObject({ bitten: true, nodes: ['n2', 'n4'] });
@@ -239,7 +239,7 @@ test('one that is replaced comes back, and the new one goes', () => {
   ]);
 });
 
-test('a node that is throttled stands still in turns, and runs in the end', () => {
+test('pauses a throttled node intermittently and leaves it running', () => {
   const { at, inject, undo } = lab();
   const params = { percent: 75, periodMs: 100 };
   inject(faultOf(1, { kind: 'throttle', nodes: ['n1'], params }));
@@ -254,13 +254,13 @@ test('a node that is throttled stands still in turns, and runs in the end', () =
   expect(at.still.get('n1')?.size).toBe(0);
 });
 
-test('a move of a clock that is not told from reading it proves nothing', () => {
+test('does not count a clock skew that is within the measurement error', () => {
   const { inject, undo } = lab();
   inject(faultOf(1, { kind: 'clock', shape: 'bump', nodes: ['n1'] }));
   expect(undo(1)).toMatchObject({ bitten: false, counters: { clockMovedUs: 49 } });
 });
 
-test.each(FAULT_KINDS)('%s: every shape can be carried out and taken back', (kind) => {
+test.each(FAULT_KINDS)('%s: injects and heals every shape', (kind) => {
   expect(Object.keys(KINDS[kind].proof).length).toBeGreaterThan(0);
   for (const shape of shapeNames(kind)) {
     const { inject, undo } = lab();

@@ -1,7 +1,6 @@
 /**
- * Begins and ends faults on a cluster, real or simulated. A fault with the parameter `survivors` spares nodes, so
- * that at least this many others still hold all data by their own statuses. Reports say what was measured, never what
- * was intended.
+ * Injects and heals faults on a real or simulated cluster. A fault with the `survivors` parameter spares nodes so that
+ * at least that many others still report having all data. Reports contain what was measured, never what was intended.
  */
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeName } from '../../base/operation.ts';
@@ -15,7 +14,7 @@ import { all, now, told, type Work } from './work.ts';
 
 interface On extends Applied {
   readonly fault: Fault;
-  /** The fault is being applied. `waiting` has the functions to call when that is over. */
+  /** Whether the fault is still being injected. `waiting` holds the callbacks to run when that finishes. */
   busy: boolean;
   readonly waiting: (() => void)[];
 }
@@ -26,8 +25,8 @@ export class FaultEngine implements Keeper {
   readonly #at: Place;
   readonly #on = new Map<number, On>();
   /**
-   * Faults that wait for their turn in `claim`. Two that looked at the same time who holds the data might each count
-   * on a node that the other is about to strike.
+   * The faults that are waiting to enter `claim`. If two checked concurrently which nodes have the data, each might
+   * rely on a node that the other is about to kill.
    */
   readonly #turns: (() => void)[] = [];
   #taken = false;
@@ -36,11 +35,11 @@ export class FaultEngine implements Keeper {
     this.#at = place;
   }
 
-  /** Never throws: what went wrong is in the report. */
+  /** Injects a fault. Errors are returned in the report rather than thrown. */
   *inject(asked: Fault): Work<FaultReport> {
     const fault = yield* this.#led(asked);
-    if (fault === undefined) return refusal(asked, 'no node says who the leader is');
-    if (this.#on.has(fault.id)) return refusal(fault, `fault ${fault.id} is on already`);
+    if (fault === undefined) return refusal(asked, 'no node reports a leader');
+    if (this.#on.has(fault.id)) return refusal(fault, `fault ${fault.id} is already active`);
     const wanted = fault.nodes as readonly NodeName[];
     const counters: Record<string, number> = {};
     const on: On = {
@@ -63,25 +62,28 @@ export class FaultEngine implements Keeper {
     return report(on);
   }
 
-  /** Never throws. A fault that could not be taken back is still on (`left`): undo it again. */
+  /**
+   * Heals a fault. It never throws. If healing fails, the report has `left` set, the fault stays active and the call
+   * can be retried.
+   */
   *undo(id: number): Work<FaultReport> {
     const on = this.#on.get(id);
     if (on?.busy === true) yield* told<void>((done) => on.waiting.push(() => done()));
     if (on === undefined || this.#on.get(id) !== on)
-      return { ...NOTHING, id, error: `no fault ${id} is on` };
-    // Removed first: while it ends, this fault must not count as one that keeps its nodes down.
+      return { ...NOTHING, id, error: `fault ${id} is not active` };
+    // The fault is removed first, so that it no longer counts as keeping its nodes down while it heals.
     this.#on.delete(id);
     try {
       yield* on.undo();
       return report(on);
     } catch (error) {
       this.#on.set(id, on);
-      const what = `it is still on: ${(error as Error).message}`;
+      const what = `the fault is still active: ${(error as Error).message}`;
       return { ...report(on), bitten: false, error: what, left: true };
     }
   }
 
-  /** True: a fault that is on keeps the node down. */
+  /** Returns whether an active fault keeps the node down. */
   keepsDown(node: NodeName): boolean {
     return [...this.#on.values()].some(({ down }) => down.includes(node));
   }
@@ -109,7 +111,7 @@ export class FaultEngine implements Keeper {
     }
   }
 
-  /** The fault with `leader` replaced by the present leader; undefined: no node says who leads. */
+  /** Replaces `leader` in a fault with the current leader. Yields undefined if no node reports one. */
   *#led(fault: Fault): Work<Fault | undefined> {
     if (fault.nodes !== 'leader') return fault;
     const statuses = (yield* this.#at.statuses()) ?? [];
@@ -118,7 +120,7 @@ export class FaultEngine implements Keeper {
   }
 }
 
-/** The fault aimed at this leader. If its kind strikes links, it gets all links of the leader. */
+/** Aims a fault at the given leader. A link fault gets all of the leader's links. */
 export function withLeader(fault: Fault, leader: NodeName, nodes: readonly NodeName[]): Fault {
   const others = nodes.filter((name) => name !== leader);
   const ofLinks = KINDS[fault.kind].onLink !== undefined && fault.links.length === 0;

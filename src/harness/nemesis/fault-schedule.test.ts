@@ -21,8 +21,8 @@ const able: Able = {
 const faultsOf = (seed: number, nemesis: string): readonly Fault[] =>
   makeSchedule(random(seed), parseNemesis([nemesis]), NODES, able, DEFAULT).faults;
 
-describe('the default pacing', () => {
-  test('6 to 10 slots, 0.3 to 1.2 s or 3 s long, over about 12 s', () => {
+describe('the default schedule', () => {
+  test('has 6 to 10 slots of 0.3 to 1.2 s or 3 s over about 12 s', () => {
     for (let seed = 0; seed < 200; seed++) {
       const faults = faultsOf(seed, 'partition');
       expect(faults.length).toBeGreaterThanOrEqual(6);
@@ -38,7 +38,7 @@ describe('the default pacing', () => {
     expect(mean).toBeLessThan(13.5);
   });
 
-  test('every kind that was asked for has its turn', () => {
+  test('includes every requested kind', () => {
     for (let seed = 0; seed < 100; seed++) {
       const kinds = new Set(
         faultsOf(seed, 'partition,pause,disconnect,messages').map((f) => f.kind),
@@ -48,7 +48,7 @@ describe('the default pacing', () => {
   });
 });
 
-test('every kind has a turn without a pause, and a partition one that cuts link control too', () => {
+test('gives every kind a slot without a pause, and includes a partition that cuts link control', () => {
   for (let seed = 0; seed < 200; seed++) {
     const faults = faultsOf(seed, 'partition,pause,disconnect,messages');
     const pauses = faults.filter(({ kind }) => kind === 'pause');
@@ -62,7 +62,7 @@ test('every kind has a turn without a pause, and a partition one that cuts link 
   }
 });
 
-test('every kind has a turn in which kills leave it something to strike', () => {
+test('gives every kind a slot in which kills leave some of its nodes alive', () => {
   for (let seed = 0; seed < 200; seed++) {
     const faults = faultsOf(seed, 'partition,kill,disconnect,messages');
     const kills = faults.filter(({ kind }) => kind === 'kill');
@@ -71,7 +71,7 @@ test('every kind has a turn in which kills leave it something to strike', () => 
       const meanwhile = kills.filter(
         (k) => fault.atNs < k.atNs + k.forNs && k.atNs < fault.atNs + fault.forNs,
       );
-      // A roll takes one at a time.
+      // A rolling kill takes down one node at a time.
       const dead = meanwhile.flatMap(({ shape, nodes }) => (shape === 'rolling' ? [] : nodes));
       return (
         fault.nodes === 'leader' ||
@@ -83,7 +83,7 @@ test('every kind has a turn in which kills leave it something to strike', () => 
   }
 });
 
-test('a disk that is asked for has a turn that needs no view to change', () => {
+test('includes a disk fault that needs no view change if disk faults are requested', () => {
   for (let seed = 0; seed < 100; seed++) {
     const mix = parseNemesis(['partition,disk,messages']);
     const { faults } = makeSchedule(random(seed), mix, NODES, { ...able, disk: true }, DEFAULT);
@@ -95,12 +95,12 @@ test('a disk that is asked for has a turn that needs no view to change', () => {
   }
 });
 
-test('the same seed gives the same faults; another seed gives others', () => {
+test('is determined by the seed', () => {
   expect(faultsOf(7, 'partition,pause')).toEqual(faultsOf(7, 'partition,pause'));
   expect(faultsOf(8, 'partition,pause')).not.toEqual(faultsOf(7, 'partition,pause'));
 });
 
-test('leaving a kind out moves no fault of the others', () => {
+test('does not move the other faults when a kind is omitted', () => {
   const bare = ({ id: _, ...fault }: Fault): string => JSON.stringify(fault);
   for (let seed = 0; seed < 100; seed++) {
     const all = faultsOf(seed, 'partition,pause,disconnect,messages');
@@ -111,7 +111,7 @@ test('leaving a kind out moves no fault of the others', () => {
   }
 });
 
-test('a time limit and an interval are kept', () => {
+test('respects the time limit and the interval', () => {
   const options = { durationNs: 60e9, intervalNs: 4e9 };
   const { faults } = makeSchedule(random(1), parseNemesis(['partition']), NODES, able, options);
   expect(scheduleEndNs(faults)).toBeLessThanOrEqual(60e9);
@@ -119,20 +119,24 @@ test('a time limit and an interval are kept', () => {
   expect(faults.length).toBeLessThan(20);
 });
 
-test('shapes that cannot be done are told where others of their kind take part', () => {
+test('reports the unsupported shapes of a kind that is otherwise supported', () => {
   const NO = 'the kernel has no sch_netem';
   const some: Able = { ...able, 'link:reorder': NO, 'link:corrupt': NO };
   const made = (mix: string) => makeSchedule(random(1), parseNemesis([mix]), NODES, some, DEFAULT);
   expect(made('link').skipped).toEqual([
-    { kind: 'link', reason: `reorder, corrupt cannot be done: ${NO}` },
+    { kind: 'link', reason: `reorder, corrupt not supported: ${NO}` },
   ]);
   expect(made('link:[delay,rate]').skipped).toEqual([]);
   expect(made('all').skipped.map(({ kind }) => kind)).toContain('link');
-  expect(() => made('link:reorder')).toThrow(`--nemesis link:reorder cannot be done here: ${NO}.`);
-  expect(() => made('link:[rate,corrupt]')).toThrow('--nemesis link:[rate,corrupt] cannot be done');
+  expect(() => made('link:reorder')).toThrow(
+    `--nemesis link:reorder is not supported here: ${NO}.`,
+  );
+  expect(() => made('link:[rate,corrupt]')).toThrow(
+    '--nemesis link:[rate,corrupt] is not supported',
+  );
 });
 
-test('what cannot be done: an error by name, skipped under all', () => {
+test('rejects an unsupported kind that is named, and skips it under all', () => {
   expect(() => faultsOf(1, 'loss')).toThrow(UserError);
   expect(() => faultsOf(1, 'loss')).toThrow(/TCP has no packets here/);
   const leaderless = { ...able, 'partition:leader': 'nobody leads' } as Able;
@@ -145,13 +149,13 @@ test('what cannot be done: an error by name, skipped under all', () => {
   const two = ['n1', 'n2'];
   expect(() =>
     makeSchedule(random(1), parseNemesis(['partition:bridge']), two, able, DEFAULT),
-  ).toThrow(/does not exist with 2 nodes/);
+  ).toThrow(/is not possible with 2 nodes/);
   expect(
     makeSchedule(random(1), parseNemesis(['partition']), two, able, DEFAULT).faults.length,
   ).toBeGreaterThan(5);
 });
 
-test('a schedule reads as lines', () => {
+test('formats a schedule as one line per fault', () => {
   const halves = { kind: 'partition', shape: 'halves', nodes: ['n3'], params: {} } as const;
   const both = [
     ['n1', 'n3'],
@@ -170,7 +174,7 @@ test('a schedule reads as lines', () => {
   expect(lines.at(-1)).toBe('skipped  member: not yet');
 });
 
-describe('a kind that was asked for', () => {
+describe('a requested kind', () => {
   const ABLE = Object.fromEntries(FAULT_KINDS.map((kind) => [kind, true])) as Able;
   const names = (count: number): string[] => Array.from({ length: count }, (_, i) => `n${i + 1}`);
   const DURATIONS = [undefined, 3e9, 10e9, 30e9];
@@ -181,7 +185,7 @@ describe('a kind that was asked for', () => {
     );
   const mixes = shapes.flatMap((name) => [name, [...beside(name), name].join(',')]);
 
-  test.each([3, 4, 5, 6, 7])('has its turn, or its reason, in %i nodes', (count) => {
+  test.each([3, 4, 5, 6, 7])('is scheduled, or skipped with a reason, on %i nodes', (count) => {
     for (const [i, text] of mixes.entries()) {
       const mix = parseNemesis([text]);
       for (const durationNs of DURATIONS)
@@ -198,7 +202,7 @@ describe('a kind that was asked for', () => {
     }
   });
 
-  test('seldom finds no place in 10 s, and others give way to it without breaking a promise', () => {
+  test('rarely finds no slot in 10 s, and displaces other faults without violating a constraint', () => {
     const mix = parseNemesis(['member,kill:rolling,partition:leader']);
     let without = 0;
     for (let seed = 0; seed < 200; seed++) {
@@ -214,7 +218,7 @@ describe('a kind that was asked for', () => {
   });
 });
 
-test('where faults outlast a fail-over, kinds that share a slot have an effect before nodes are taken away', () => {
+test('lets kinds that share a slot take effect before nodes go down, if faults outlast a failover', () => {
   const options = { ...DEFAULT, durationNs: 20e9, failoverNs: 3e9 };
   const mix = parseNemesis(['disconnect,kill:one,partition:halves,pause']);
   const spoilt = Array.from({ length: 200 }, (_, seed) => seed).filter((seed) => {

@@ -1,15 +1,15 @@
 /**
- * Makes the schedule of faults from a seed and the chosen kinds. Pure: the same seed gives the same faults at the
- * same times.
+ * Builds the fault schedule from a seed and the chosen kinds. The same seed always gives the same faults at the same
+ * times.
  *
- * Time is divided into slots with gaps between them. Each kind draws, from a generator of its own, how much it wants
- * each slot and what it would do there. A slot goes to the kind that wants it most. Besides, every kind gets the slot
- * that it wants most itself, even if it has to share it. So leaving out one kind moves no faults of the others, with
- * two exceptions: a slot that this kind had alone goes to another kind, and a pause or a kill may move, since
- * they avoid shared slots. With many kinds, half of the slots go to two kinds.
+ * Time is divided into slots with gaps between them. Each kind uses its own generator to draw a priority for each slot
+ * and the fault that it would inject there. A slot goes to the kind with the highest priority. In addition, every kind
+ * gets its own highest-priority slot, even if it must share it. Omitting one kind therefore moves no other faults, with
+ * two exceptions: a slot that it had alone goes to another kind, and a pause or kill may move because those avoid
+ * shared slots. With many kinds, half of the slots go to two kinds.
  *
- * The drawn faults are then changed so that the schedule keeps its promises (`settle.ts`): which nodes a kill
- * strikes, and whether it happens at all, depends on what else takes nodes away at that time.
+ * The faults are then adjusted to satisfy the safety constraints (see `enforce-constraints.ts`). Which nodes a kill
+ * affects, and whether it happens at all, depends on which other nodes are unavailable at the time.
  */
 import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
@@ -21,20 +21,23 @@ import { settle, type Slot } from './settle.ts';
 import type { Strike } from './strike.ts';
 import { drawSwarm, paceOf, withStrength } from './swarm.ts';
 
-/** What the runtime can do, by kind; a string says why not. */
+/** For each kind of fault, true if the runtime supports it, or else the reason why not. */
 export type Able = Readonly<Record<FaultKind, true | string>> & {
-  /** Shapes that cannot be done although others of their kind can, with the reason. */
+  /** The reasons why individual shapes of a supported kind are unsupported. */
   readonly [shape: `${FaultKind}:${string}`]: true | string;
 };
 
 export interface ScheduleOptions {
-  /** When the last fault ends, since the first operation; undefined: 6 to 10 faults in about 12 s. */
+  /**
+   * The time at which the last fault ends, relative to the first operation. The default is 6 to 10 faults in about 12
+   * s.
+   */
   readonly durationNs: number | undefined;
-  /** Mean gap between faults; undefined: 0.3 to 1 s. */
+  /** The mean gap between faults. The default is 0.3 to 1 s. */
   readonly intervalNs: number | undefined;
   /**
-   * How long the system takes to replace a leader; faults last 1.2 to 2.5 times as long. Absent: faults last 0.3 to
-   * 1.2 s, one in eight 3 s.
+   * The time that the system needs to replace a leader. Faults last 1.2 to 2.5 times as long. Without it, they last 0.3
+   * to 1.2 s, or 3 s one time in eight.
    */
   readonly failoverNs?: number | undefined;
 }
@@ -43,16 +46,16 @@ const MS = 1e6;
 const DEFAULT_ENOUGH_NS = 10.5e9;
 const DEFAULT_FEWEST = 6;
 const DEFAULT_MOST = 10;
-/** Fewest faults of a schedule in which each lasts longer than a fail-over. */
+/** The minimum number of faults in a schedule whose faults each outlast a failover. */
 const FEWEST_LONG = 4;
-/** A fault has had its effect so long after its beginning, in ns. */
+/** The time after its start by which a fault is assumed to have taken effect. */
 const HEAD_NS = 500 * MS;
-/** From this many kinds on, half of the slots go to two kinds. */
+/** With this many kinds or more, half of the slots go to two kinds. */
 const MANY_KINDS = 6;
 
 /**
- * The faults of a run. `able` says what the runtime can do: a kind that was asked for by name and
- * cannot be done is a `UserError`, under `all` it is listed in `skipped`.
+ * Builds a run's schedule. An unsupported kind causes a `UserError` if it was named explicitly, and is listed in
+ * `skipped` if it came from `all`.
  */
 export function makeSchedule(
   random: Random,
@@ -84,7 +87,7 @@ export function makeSchedule(
   return { faults, skipped: [...skipped, ...withoutPlace(usable, faults, nodes, options)] };
 }
 
-/** Kinds that are missing because they would break the schedule's promises at any time. */
+/** Returns the kinds that were omitted because they would violate a safety constraint at any time. */
 function withoutPlace(
   usable: readonly FaultChoice[],
   faults: readonly Fault[],
@@ -95,7 +98,7 @@ function withoutPlace(
   const time = durationNs === undefined ? '' : ` in ${Math.round(durationNs / 1e8) / 10} s`;
   return left.map(({ kind, shapes }) => ({
     kind,
-    reason: `${shapes.join(', ')} found no moment${time} in which another of ${nodes.length} nodes is sure to hold the data: give more time (--time-limit), more nodes, or fewer kinds`,
+    reason: `${shapes.join(', ')} could not be scheduled${time} while another of the ${nodes.length} nodes is certain to have the data; use a longer --time-limit, more nodes or fewer kinds`,
   }));
 }
 
@@ -104,7 +107,7 @@ function endsBy(fault: Fault, durationNs: number | undefined): Fault {
   return fault.forNs <= leftNs ? fault : { ...fault, forNs: leftNs };
 }
 
-/** The faults of a user's nemesis, numbered and in order of time. */
+/** Returns the faults of a user's nemesis, numbered and in time order. */
 export function customSchedule(
   nemesis: Nemesis,
   random: Random,
@@ -115,7 +118,7 @@ export function customSchedule(
   return [...planned].sort((a, b) => a.atNs - b.atNs).map((fault, i) => ({ ...fault, id: i + 1 }));
 }
 
-/** End of the last fault, since the first operation. */
+/** Returns the end of the last fault, relative to the first operation. */
 export function scheduleEndNs(faults: readonly Fault[]): number {
   return Math.max(0, ...faults.map((fault) => fault.atNs + fault.forNs));
 }
@@ -134,7 +137,7 @@ function sift(mix: readonly FaultChoice[], nodes: readonly NodeName[], able: Abl
       skipped.push(...withoutShapes(choice, able));
     } else if (choice.asked)
       throw new UserError(
-        `--nemesis ${choiceText(choice)} cannot be done here: ${reason}.`,
+        `--nemesis ${choiceText(choice)} is not supported here: ${reason}.`,
         hint(able),
       );
     else skipped.push({ kind: choice.kind, reason });
@@ -142,7 +145,7 @@ function sift(mix: readonly FaultChoice[], nodes: readonly NodeName[], able: Abl
   return { usable, skipped };
 }
 
-/** Shapes that this machine cannot do, of a kind that takes part all the same; grouped by the reason. */
+/** Returns the unsupported shapes of a kind that is otherwise supported, grouped by reason. */
 function withoutShapes({ kind, shapes }: FaultChoice, able: Able): Schedule['skipped'] {
   const reasons = new Map<string, string[]>();
   for (const shape of shapes) {
@@ -151,11 +154,11 @@ function withoutShapes({ kind, shapes }: FaultChoice, able: Able): Schedule['ski
   }
   return [...reasons].map(([reason, list]) => ({
     kind,
-    reason: `${list.join(', ')} cannot be done: ${reason}`,
+    reason: `${list.join(', ')} not supported: ${reason}`,
   }));
 }
 
-/** Why the runtime cannot do a shape of a kind that it can do; undefined: it can. */
+/** Returns the reason why a shape of a supported kind is unsupported, if any. */
 function why(able: Able, kind: FaultKind, shape: string): string | undefined {
   const said = able[`${kind}:${shape}`];
   return typeof said === 'string' ? said : undefined;
@@ -171,7 +174,7 @@ function whyNone(
     const missing = choice.shapes.find((shape) => !fitting.includes(shape));
     return (
       why(able, choice.kind, missing ?? '') ??
-      `${choice.kind}:${missing} does not exist with ${nodes.length} ${nodes.length === 1 ? 'node' : 'nodes'}`
+      `${choice.kind}:${missing} is not possible with ${nodes.length} ${nodes.length === 1 ? 'node' : 'nodes'}`
     );
   }
   return undefined;
@@ -181,7 +184,7 @@ function fits(kind: FaultKind, shape: string, nodes: readonly NodeName[]): boole
   return KINDS[kind].shapes[shape]?.draw(PROBE, nodes) !== undefined;
 }
 
-/** A generator for asking whether a shape exists at all; what it draws is thrown away. */
+/** A dummy generator for testing whether a shape is possible at all. Its output is discarded. */
 const PROBE: Random = {
   next: () => 0,
   below: () => 0,
@@ -195,7 +198,7 @@ const PROBE: Random = {
 
 function hint(able: Able): string {
   const kinds = Object.entries(able).flatMap(([kind, can]) => (can === true ? [kind] : []));
-  return `What can be done here: ${kinds.length === 0 ? 'none' : kinds.join(', ')}.`;
+  return `Supported faults: ${kinds.length === 0 ? 'none' : kinds.join(', ')}.`;
 }
 
 function makeSlots(random: Random, options: ScheduleOptions, pace: number): Slot[] {
@@ -262,9 +265,9 @@ function assign(
 }
 
 /**
- * For each kind the slot that it is sure to get: the one it wants most. If another kind has the same one, a pause or
- * a kill takes its next best. While a node is paused no write ends, so faults on messages find none to strike; and a
- * dead node has no connection that could be broken.
+ * Returns each kind's guaranteed slot, which is the one with its highest priority. A pause or kill takes its next best
+ * slot if another kind has the same one. No write completes while a node is paused, so message faults would have no
+ * effect, and a dead node has no connections to break.
  */
 function favourites(mix: readonly FaultChoice[], wishes: readonly number[][]): number[] {
   const slots = wishes.map((wish) => wish.indexOf(Math.max(...wish)));
@@ -278,28 +281,28 @@ function favourites(mix: readonly FaultChoice[], wishes: readonly number[][]): n
   return slots;
 }
 
-/** Leaves out shapes that may have no effect, unless there are no others. */
+/** Omits the shapes that may have no effect, unless there are no others. */
 function sure(choice: FaultChoice): FaultChoice {
   const all = KINDS[choice.kind].shapes;
   const shapes = choice.shapes.filter((shape) => !all[shape]?.unsure);
   return shapes.length === 0 ? choice : { ...choice, shapes };
 }
 
-/** Lets a disk fault that waits for the next write cause one at once. */
+/** Makes a disk fault trigger a write immediately instead of waiting for the next one. */
 function surely(fault: Fault): Fault {
   return 'atOnce' in fault.params ? { ...fault, params: { ...fault.params, atOnce: 1 } } : fault;
 }
 
 /**
- * Where faults last longer than a fail-over there are few slots, and many kinds share one: what takes nodes away begins
- * when the others have had their effect.
+ * Delays a fault that takes nodes down until the other faults in its slot have taken effect. Slots are often shared
+ * when faults outlast a failover, because there are few of them.
  */
 function later({ atNs, forNs }: Slot): Slot {
   const headNs = Math.floor(forNs / 5) + HEAD_NS;
   return { atNs: atNs + headNs, forNs: forNs - headNs };
 }
 
-/** The faults of one kind in a slot. Each begins within the first fifth of the slot and ends with it. */
+/** Generates the faults of one kind in a slot. Each starts within the first fifth of the slot and ends with it. */
 function strikes(
   random: Random,
   choice: FaultChoice,

@@ -1,10 +1,10 @@
-/** A fault and a schedule in words: `partition halves {n1 n2 | n3}, 0.8 s`. */
+/** Formats faults and schedules, as in `partition halves {n1 n2 | n3}`. */
 import type { NodeName } from '../../base/operation.ts';
 import { distributionOf } from './distribution.ts';
 import type { Fault, Schedule } from './fault.ts';
 import type { Link } from './strike.ts';
 
-/** `partition one-way n1→n2`, `pause one {n3}`, `messages lose 30 % on all links`. */
+/** Formats a fault, such as `partition one-way n1→n2` or `messages lose 30 % on all links`. */
 export function faultText(
   fault: Pick<Fault, 'kind' | 'shape' | 'nodes' | 'links' | 'params'>,
   nodes: readonly NodeName[],
@@ -15,7 +15,7 @@ export function faultText(
     .join(' ');
 }
 
-/** One line per fault, and one per kind that was skipped. */
+/** Returns one line per fault and one per skipped kind. */
 export function scheduleText(schedule: Schedule, nodes: readonly NodeName[]): string[] {
   const lines = schedule.faults.map((fault) => {
     const from = (fault.atNs / 1e9).toFixed(3).padStart(8);
@@ -31,12 +31,12 @@ function paramsText(params: Fault['params']): string {
     percent: (x) => `${x} %`,
     delayMs: (x) => `${x} ms`,
     jitterMs: (x) => (x === 0 ? '' : `± ${x} ms`),
-    burst: (x) => `in runs of ${x}`,
+    burst: (x) => `in bursts of ${x}`,
     seed: () => '',
     kbit: (x) => `${x} kbit/s`,
     distribution: (x) => (x === 0 ? '' : distributionOf(x)),
     survivors: () => '',
-    atOnce: (x) => (x === 1 ? 'at once' : ''),
+    atOnce: (x) => (x === 1 ? 'immediately' : ''),
     offsetMs: (x) => `${x > 0 ? '+' : ''}${x} ms`,
     periodMs: (x) => `every ${x} ms`,
     ratePpm: (x) => `${x > 0 ? '+' : ''}${x} ppm`,
@@ -59,7 +59,7 @@ function whereText(
   return groups ?? linksText(fault.links);
 }
 
-/** `{n1 n2 | n3}` where the links cut the nodes into two sides and nothing else; else undefined. */
+/** Formats the links as `{n1 n2 | n3}` if they are exactly a cut between two groups. */
 function sides(links: readonly Link[], nodes: readonly NodeName[]): string | undefined {
   const has = new Set(links.map(([a, b]) => `${a} ${b}`));
   const [first] = nodes;
@@ -72,7 +72,7 @@ function sides(links: readonly Link[], nodes: readonly NodeName[]): string | und
   return `{${left.join(' ')} | ${right.join(' ')}}`;
 }
 
-/** `n1–n2` both ways, `n1→n3` one way. */
+/** Formats links as `n1–n2` for both directions and `n1→n3` for one. */
 function linksText(links: readonly Link[]): string {
   const has = new Set(links.map(([a, b]) => `${a} ${b}`));
   return links

@@ -1,4 +1,4 @@
-/** Faults as data. `engine.ts` carries them out. */
+/** Defines faults as plain data. `engine.ts` injects them. */
 import type { NodeName, OpName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import type { FaultKind } from './kinds.ts';
@@ -7,41 +7,44 @@ import type { Link, Struck } from './strike.ts';
 export { FAULT_KINDS, type FaultKind } from './kinds.ts';
 export type { Link } from './strike.ts';
 
-/** Something that goes wrong for a while. */
+/** A fault that is injected at `atNs` and healed `forNs` later. */
 export interface Fault extends Struck {
   readonly kind: FaultKind;
-  /** Once its time has come, it waits until an operation of this name has succeeded; absent: it waits for nothing. */
+  /** If set, the fault is injected only after an operation with this name succeeds at or after `atNs`. */
   readonly after?: OpName;
 }
 
 export interface Schedule {
   readonly faults: readonly Fault[];
-  /** Kinds that were asked for by `all` and that this runtime cannot do, with the reason. */
+  /** The kinds that were selected but not scheduled, each with the reason. */
   readonly skipped: readonly { readonly kind: FaultKind; readonly reason: string }[];
 }
 
-/** What a fault did, as measured when it was applied or undone. */
+/** The measured effect of a fault, reported when it is injected and again when it is healed. */
 export interface FaultReport {
   readonly id: number;
   readonly links: readonly Link[];
   readonly nodes: readonly NodeName[];
-  /** Packets dropped, messages lost, milliseconds stopped, … */
+  /** The fault's counters, such as packets dropped, messages lost or milliseconds paused. */
   readonly counters: Readonly<Record<string, number>>;
-  /** True: the measurements prove that it had an effect. */
+  /** Whether the measurements prove that the fault took effect. */
   readonly bitten: boolean;
   readonly error?: string;
-  /** It could not be taken back and is still on: undo it again. */
+  /** Set if healing failed. The fault is still active, and healing can be retried. */
   readonly left?: true;
 }
 
 export interface NemesisOptions {
-  /** How long faults may go on, since the first operation. */
+  /** The time by which all faults should end, relative to the first operation. */
   readonly durationNs: number;
-  /** Mean gap between faults; undefined: the default of 0.3 to 1 s. */
+  /** The mean gap between faults, or undefined for the default of 0.3 to 1 s. */
   readonly intervalNs: number | undefined;
 }
 
-/** Something that plans faults: built in, or a user's module. Pure. */
+/**
+ * A generator of fault schedules. `schedule` must be pure and take all randomness from `random`, so that a seed
+ * reproduces the run.
+ */
 export interface Nemesis {
   readonly name: string;
   schedule(random: Random, nodes: readonly NodeName[], options: NemesisOptions): readonly Fault[];

@@ -1,4 +1,4 @@
-/** The record that describes a kind of fault. */
+/** The definition of a kind of fault. */
 import type { NodeName } from '../../base/operation.ts';
 import type { ProgramEffect } from './program-effects.ts';
 import type { Effect, PacketEffect } from './link-effects.ts';
@@ -7,77 +7,76 @@ import type { Draw, Params, Struck } from './strike.ts';
 import type { Work } from './work.ts';
 
 export interface KindOfFault {
-  /** By name, in a fixed order. */
+  /** The kind's shapes by name, in a fixed order. */
   readonly shapes: Readonly<Record<string, ShapeOfFault>>;
-  /** What the cluster must be able to do. */
+  /** The capability that the cluster must have. */
   readonly needs: Need;
-  /** What it may cost the nodes that it strikes, by shape. */
+  /** Returns what the affected nodes may lose under a shape. */
   readonly costs: (shape: string) => Cost;
-  /** Counters that prove an effect, each with the least value that does. */
+  /** The counters that prove an effect, each with its threshold. */
   readonly proof: Readonly<Record<string, number>>;
-  /** Begins the fault, and sets `on.undo`, which ends it. Throws if the fault cannot begin. */
+  /** Injects the fault and sets `undo` on it to the function that heals it. Throws if injection fails. */
   readonly begin: (on: Applied, at: Place, keeper: Keeper) => Work<void>;
-  /** Its effect on a link; absent: none. */
+  /** The fault's effect on a link, if it has one. */
   readonly onLink?: OnLink;
-  /** The sentence that says which bound of a protocol it breaks; undefined: none. */
+  /** Describes the protocol assumption that a fault violates, if any. */
   readonly breaks?: (fault: Struck) => string | undefined;
-  /** Used only if `--nemesis` names it: `all` and `swarm` leave it out. */
+  /** If set, the kind is used only when `--nemesis` names it, and not by `all` or `swarm`. */
   readonly onlyByName?: true;
-  /**
-   * It takes nodes away. Faults on links or messages would have no effect there, so it avoids slots that other kinds
-   * have.
-   */
+  /** If set, the kind takes nodes down. That would mask link and message faults, so it avoids sharing a slot. */
   readonly alone?: true;
-  /** It draws random numbers while it lasts, from the seed in its parameters. */
+  /** If set, the fault uses random numbers while it is active, from the seed in its parameters. */
   readonly draws?: true;
-  /** How many of its shapes may be on at the same time. Default 1. */
+  /** The number of its shapes that may be active at once. The default is 1. */
   readonly together?: number;
-  /** Clients of the nodes that it strikes are not served meanwhile. */
+  /** If set, the affected nodes do not serve clients during the fault. */
   readonly silences?: true;
 }
 
 export interface ShapeOfFault {
   readonly draw: Draw;
-  /** Its effect inside a program; absent: none. */
+  /** The shape's effect inside a process, if it has one. */
   readonly inside?: (params: Params) => ProgramEffect;
-  /** It breaks what protocols rely on: used only if `--nemesis` names it. */
+  /** If set, the shape violates protocol assumptions and is used only when `--nemesis` names it. */
   readonly onlyByName?: true;
-  /** It may have no effect: it needs traffic, or a view that changes meanwhile. */
+  /** If set, the shape may have no effect, because it needs traffic or a view change. */
   readonly unsure?: true;
-  /** It injects an error to which a process may react by exiting. */
+  /** If set, the shape injects an error that may make the process exit. */
   readonly ends?: true;
-  /** Clients of its nodes are not served while it lasts, although that is not true of the whole kind. */
+  /**
+   * If set, the affected nodes do not serve clients under this shape, even if they do under the kind's other shapes.
+   */
   readonly silences?: true;
-  /** It strikes one node after the other, each when the one before is back. */
+  /** If set, the shape affects one node at a time, each after the previous one has recovered. */
   readonly inTurn?: true;
 }
 
-/** What a kind of fault needs of the cluster. */
+/** A capability that a kind of fault requires of the cluster. */
 export type Need =
-  /** Programs that are started from here. */
+  /** hermes starts the nodes' processes. */
   | 'program'
-  /** Links that can be cut, and connections, packets and messages that can be struck. */
+  /** Links can be cut, connections reset, and packets or messages disturbed. */
   | 'cut'
   | 'reset'
   | 'loss'
   | 'link'
   | 'messages'
-  /** Programs that apply faults to themselves on request. */
+  /** The processes can inject faults into themselves on request. */
   | 'faultPoints'
-  /** Members that come and go. */
+  /** The membership can change. */
   | 'members';
 
 /**
- * What the struck nodes lose. `memory`: they die, and the data in their memory are lost; `place`: they leave the
- * membership; `contact`: the others may go on without them.
+ * What the affected nodes lose. With `memory` they die and lose their in-memory data, with `place` they leave the
+ * membership, and with `contact` the others may continue without them.
  */
 export type Cost = 'memory' | 'place' | 'contact' | 'nothing';
 
-/** An effect on a link, as done to its frames and as done to its packets. Where both are given, either will do. */
+/** An effect on a link, in terms of frames and of packets. If both are given, either may be used. */
 export interface LinkEffects {
   readonly frames?: Effect;
   readonly packets?: PacketEffect;
 }
 
-/** Undefined: there is no such shape. */
+/** Returns a fault's effect on a link, or undefined for an unknown shape. */
 export type OnLink = (fault: Struck, from: NodeName, to: NodeName) => LinkEffects | undefined;

@@ -16,7 +16,7 @@ function draws(kind: FaultKind, shape: string, n: number): Strike[] {
 const hears = (to: NodeName, links: readonly Link[], nodes: readonly NodeName[]): NodeName[] =>
   nodes.filter((from) => from === to || !links.some(([a, b]) => a === from && b === to));
 
-/** Groups of nodes that can still talk both ways. */
+/** Returns the groups of nodes that can still communicate in both directions. */
 function components(links: readonly Link[], nodes: readonly NodeName[]): NodeName[][] {
   const cut = new Set(links.map((link) => link.join(' ')));
   const open = [...nodes];
@@ -35,17 +35,22 @@ function components(links: readonly Link[], nodes: readonly NodeName[]): NodeNam
 }
 
 describe('majorities-ring', () => {
-  test.each([3, 4, 5, 6, 7, 8, 9])('of %i nodes each hears exactly a majority of its own', (n) => {
-    const strikes = draws('partition', 'majorities-ring', n);
-    expect(strikes).toHaveLength(40);
-    for (const { links } of strikes) {
-      const heard = names(n).map((to) => hears(to, links, names(n)));
-      expect(heard.map((group) => group.length)).toEqual(names(n).map(() => Math.floor(n / 2) + 1));
-      expect(new Set(heard.map((group) => group.join())).size).toBe(n);
-    }
-  });
+  test.each([3, 4, 5, 6, 7, 8, 9])(
+    'lets each of %i nodes receive from exactly one distinct majority',
+    (n) => {
+      const strikes = draws('partition', 'majorities-ring', n);
+      expect(strikes).toHaveLength(40);
+      for (const { links } of strikes) {
+        const heard = names(n).map((to) => hears(to, links, names(n)));
+        expect(heard.map((group) => group.length)).toEqual(
+          names(n).map(() => Math.floor(n / 2) + 1),
+        );
+        expect(new Set(heard.map((group) => group.join())).size).toBe(n);
+      }
+    },
+  );
 
-  test('cuts both ways wherever that can be', () => {
+  test('cuts both directions wherever possible', () => {
     for (const n of [4, 5, 6, 8, 9]) {
       for (const { links } of draws('partition', 'majorities-ring', n)) {
         const has = new Set(links.map((link) => link.join(' ')));
@@ -56,14 +61,14 @@ describe('majorities-ring', () => {
 });
 
 describe('partitions', () => {
-  test.each([2, 3, 4, 5, 7])('halves of %i nodes are two groups, as equal as can be', (n) => {
+  test.each([2, 3, 4, 5, 7])('halves splits %i nodes as evenly as possible', (n) => {
     for (const { links } of draws('partition', 'halves', n)) {
       const sizes = components(links, names(n)).map((group) => group.length);
       expect(sizes.sort((a, b) => a - b)).toEqual([Math.floor(n / 2), Math.ceil(n / 2)]);
     }
   });
 
-  test('one is alone; a majority stays together', () => {
+  test('one isolates a single node, and majority keeps a majority connected', () => {
     for (const { links } of draws('partition', 'one', 5)) {
       expect(
         components(links, names(5))
@@ -77,7 +82,7 @@ describe('partitions', () => {
     expect(new Set(sizes)).toEqual(new Set([3, 4]));
   });
 
-  test('a bridge leaves one node that hears all, between two groups that do not hear each other', () => {
+  test('bridge leaves one node connected to two groups that cannot reach each other', () => {
     for (const { links, nodes } of draws('partition', 'bridge', 5)) {
       const [middle] = nodes as readonly NodeName[];
       expect(hears(middle as string, links, names(5))).toHaveLength(5);
@@ -95,7 +100,7 @@ describe('partitions', () => {
     }
   });
 
-  test('too few nodes: no such shape', () => {
+  test('yields no fault if there are too few nodes', () => {
     expect(draws('partition', 'bridge', 2)).toEqual([]);
     expect(draws('partition', 'majorities-ring', 2)).toEqual([]);
     expect(draws('partition', 'halves', 1)).toEqual([]);
@@ -103,7 +108,7 @@ describe('partitions', () => {
   });
 });
 
-test('groups of nodes have the size that their name says', () => {
+test('selects groups of the size that their name implies', () => {
   const size = (shape: string): number[] =>
     draws('pause', shape, 5).map(({ nodes }) => nodes.length);
   expect(new Set(size('one'))).toEqual(new Set([1]));
@@ -112,7 +117,7 @@ test('groups of nodes have the size that their name says', () => {
   expect(new Set(size('all'))).toEqual(new Set([5]));
 });
 
-test('delays above 120 ms strike only links that share one node of a minority', () => {
+test('applies delays above 120 ms only to links that share one node', () => {
   const strikes = Array.from({ length: 400 }, (_, seed) =>
     KINDS.messages.shapes['delay']?.draw(random(seed), names(5)),
   ).filter((strike) => strike !== undefined);

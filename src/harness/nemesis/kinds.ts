@@ -1,6 +1,6 @@
 /**
- * Every kind of fault. To add one, write its record into a file of `kinds/` and name it in both lists here. It then
- * works on simulated and on real clusters.
+ * The registry of fault kinds. To add one, define it in a file under `kinds/` and add it to both lists here. It then
+ * works on both simulated and real clusters.
  */
 import type { NodeName } from '../../base/operation.ts';
 import type { KindOfFault, LinkEffects, ShapeOfFault } from './kind.ts';
@@ -46,19 +46,19 @@ export const KINDS: Readonly<Record<FaultKind, KindOfFault>> = {
   throttle,
 };
 
-/** Names of a kind's shapes, in a fixed order. */
+/** Returns the names of a kind's shapes in a fixed order. */
 export function shapeNames(kind: FaultKind): readonly string[] {
   return Object.keys(KINDS[kind].shapes);
 }
 
 type Named = Pick<Struck, 'shape'> & { readonly kind: FaultKind };
 
-/** Undefined: a fault of a user's own nemesis, with a shape that hermes does not know. */
+/** Returns a fault's shape definition, or undefined for a custom shape from a user's nemesis. */
 export function shapeOf({ kind, shape }: Named): ShapeOfFault | undefined {
   return KINDS[kind].shapes[shape];
 }
 
-/** What the fault does to `from → to`, one of its links; undefined: it is no fault of links. */
+/** Returns the fault's effect on the link `from → to`, or undefined if it is not a link fault. */
 export function onLink(
   fault: Struck & Named,
   from: NodeName,

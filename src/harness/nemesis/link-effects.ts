@@ -1,6 +1,6 @@
 /**
- * What a fault can do to one direction of a link. With real replicas the link proxy does it to frames and the kernel
- * to packets; the simulator does both itself.
+ * Defines the effects of a fault on one direction of a link. On real clusters the link proxy applies them to frames and
+ * the kernel to packets. The simulator implements both itself.
  */
 import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
@@ -8,17 +8,17 @@ import { random } from '../../base/random.ts';
 import type { Delay } from './distribution.ts';
 import type { Struck } from './strike.ts';
 
-/** Shares are in percent, times in milliseconds. */
+/** An effect on the frames of a link. */
 export type Effect =
-  /** Every frame is swallowed and new connections are refused. */
+  /** Drops every frame and refuses new connections. */
   | { readonly kind: 'cut' }
-  /** Protocol frames of this direction are swallowed; link control passes. */
+  /** Drops protocol frames in this direction but passes link control frames. */
   | { readonly kind: 'mute' }
-  /** Every frame comes later, in order. */
+  /** Delays every frame, preserving order. */
   | ({ readonly kind: 'delay' } & Delay)
-  /** No more than so many bytes in a millisecond; frames wait, in order. */
+  /** Limits the throughput. Frames queue in order. */
   | { readonly kind: 'rate'; readonly bytesPerMs: number }
-  /** Single protocol frames: lost, sent again a little later, held while others pass. */
+  /** These effects drop, duplicate or hold back individual protocol frames. */
   | { readonly kind: 'lose'; readonly percent: number }
   | { readonly kind: 'repeat'; readonly percent: number; readonly delayMs: number }
   | ({
@@ -27,33 +27,33 @@ export type Effect =
       readonly percent: number;
     } & Delay);
 
-/** What can be done to the packets of a link. `percent` is above 0 and at most 100; times are in ms. */
+/** An effect on the packets of a link. `percent` is in the range (0, 100]. */
 export type PacketEffect =
-  /** Every packet is dropped. */
+  /** Drops every packet. */
   | { readonly type: 'cut' }
-  /** A share is dropped, in runs of `burst` packets (1: independent). */
+  /** Drops a share of the packets in bursts of `burst`. A burst of 1 means independent losses. */
   | { readonly type: 'lose'; readonly percent: number; readonly burst: number }
-  /** `uniform`: up to `jitterMs` more. Packets that are delayed by different times overtake each other. */
+  /** Delays packets. Those with different delays may overtake each other. */
   | ({ readonly type: 'delay' } & Delay)
-  /** No more than `kbit` in a second: packets wait, and are dropped when too many do. */
+  /** Limits the rate to `kbit` per second. Packets queue, and are dropped when the queue is full. */
   | { readonly type: 'rate'; readonly kbit: number }
-  /** A share is held for so long while the others pass. */
+  /** Holds back a share of the packets while the others pass. */
   | { readonly type: 'reorder'; readonly percent: number; readonly delayMs: number }
-  /** A share is sent twice. */
+  /** Sends a share of the packets twice. */
   | { readonly type: 'duplicate'; readonly percent: number }
-  /** One bit is flipped in a share of the packets. TCP and UDP notice by the checksum, and drop them. */
+  /** Flips one bit in a share of the packets. TCP and UDP detect this by checksum and drop them. */
   | { readonly type: 'corrupt'; readonly percent: number };
 
-/** An effect on one direction of a link, with its random generator and what it has done so far. */
+/** An effect that is active on one direction of a link, with its random generator and counters. */
 export interface ActiveEffect<E = Effect> {
   readonly id: number;
   readonly effect: E;
   readonly random: Random;
-  /** Shared by all directions of the fault. */
+  /** The counters are shared by all links of the fault. */
   readonly counters: Record<string, number>;
 }
 
-/** Begins an effect on one direction of a link. The seed of its generator depends on fault and link. */
+/** Activates an effect on one direction of a link. Its generator is seeded from the fault and the link. */
 export function activate<E>(
   fault: Pick<Struck, 'id' | 'params'>,
   effect: E,
@@ -64,7 +64,7 @@ export function activate<E>(
   return { id: fault.id, effect, random: random(seed), counters };
 }
 
-/** Adds to one of the counters of a fault. */
+/** Increments one of a fault's counters. */
 export function count(active: ActiveEffect<unknown>, name: string, by = 1): void {
   active.counters[name] = (active.counters[name] ?? 0) + by;
 }

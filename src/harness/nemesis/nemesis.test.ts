@@ -5,7 +5,7 @@ import { nemesisText, parseNemesis } from './nemesis.ts';
 const text = (...words: string[]): string => nemesisText(parseNemesis(words));
 
 describe('the grammar of --nemesis', () => {
-  test('kinds, shapes, brackets; the order of words decides nothing', () => {
+  test('parses kinds, shapes and brackets in any order', () => {
     expect(text('partition:[one-way,bridge],messages:lose,pause')).toBe(
       'partition:[bridge,one-way],pause,messages:lose',
     );
@@ -16,13 +16,13 @@ describe('the grammar of --nemesis', () => {
     expect(text('partition:halves', 'partition')).toBe('partition');
   });
 
-  test('a kind alone means all of its shapes', () => {
+  test('expands a bare kind to all of its shapes', () => {
     expect(parseNemesis(['messages'])).toEqual([
       { kind: 'messages', shapes: shapeNames('messages'), shapesNamed: false, asked: true },
     ]);
   });
 
-  test('none, all, and what Jepsen calls packet', () => {
+  test("accepts none, all and Jepsen's name packet", () => {
     expect(parseNemesis(['none'])).toEqual([]);
     expect(parseNemesis(['all']).every((choice) => !choice.asked)).toBe(true);
     for (const word of ['all', 'swarm']) expect(text(word)).not.toMatch('throttle');
@@ -37,12 +37,12 @@ describe('the grammar of --nemesis', () => {
   });
 
   test.each([
-    ['partitions', /does not know "partitions".*/],
+    ['partitions', /Unknown fault "partitions".*/],
     ['partition:moon', /no shape "moon"/],
     ['partition:[one,', /bracket/],
     ['none,pause', /stands alone/],
-    ['partition:halves:one', /does not know/],
-  ])('%s is refused', (words, message) => {
+    ['partition:halves:one', /Unknown fault/],
+  ])('rejects %s', (words, message) => {
     expect(() => parseNemesis([words])).toThrow(message);
   });
 });

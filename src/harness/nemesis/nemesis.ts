@@ -1,37 +1,37 @@
 /**
- * The grammar of `--nemesis`: `kind[:shape]`, several shapes in brackets, kinds separated by commas:
- * `partition:[one-way,bridge],messages:lose,pause`; or `none`, or `all`, or `swarm` (each seed draws
- * which of all take part, and how strong). Jepsen's names are accepted: `packet` (packet loss), `clock`.
+ * Parses `--nemesis`: a comma-separated list of `kind[:shape]`, with several shapes in brackets, as in
+ * `partition:[one-way,bridge],messages:lose,pause`. It also accepts `none`, `all` and `swarm`, in which each seed picks
+ * a subset of the kinds and their intensity. Jepsen's names `packet` (packet loss) and `clock` work too.
  */
 import { didYouMean } from '../../base/nearest.ts';
 import { UserError } from '../../base/user-error.ts';
 import { FAULT_KINDS, type FaultKind, KINDS, shapeNames } from './kinds.ts';
 
-/** A kind of fault that is wanted, with the shapes to draw from. */
+/** A selected kind of fault and the shapes to choose from. */
 export interface FaultChoice {
   readonly kind: FaultKind;
-  /** Never empty. */
+  /** The list is never empty. */
   readonly shapes: readonly string[];
-  /** True: the user named the shapes, so one that cannot be done is an error. False: it is left out. */
+  /** Whether the user named the shapes. If so, an unsupported shape is an error instead of being omitted. */
   readonly shapesNamed: boolean;
-  /** False: it came with `all`, and is skipped with the reason where it cannot be done. */
+  /** Whether the user named the kind. A kind that came from `all` is skipped if it is unsupported. */
   readonly asked: boolean;
-  /** It came with `swarm`: the seed draws whether it takes part, and with which shapes. */
+  /** Set if the kind came from `swarm`, so that the seed decides whether it is used and with which shapes. */
   readonly swarm?: true;
-  /** Factor for the share of messages or packets that is struck, drawn by the seed. Default 1. */
+  /** A factor, chosen by the seed, for the share of affected messages or packets. The default is 1. */
   readonly strength?: number;
 }
 
 const JEPSEN: Readonly<Record<string, FaultKind>> = { packet: 'loss' };
 
-/** Parses `--nemesis`; several values count as one list. Throws a `UserError` that names the choices. */
+/** Parses the values of `--nemesis` as one list. Throws a `UserError` that lists the valid choices. */
 export function parseNemesis(texts: readonly string[]): FaultChoice[] {
   const items = texts.flatMap(splitItems);
   if (items.includes('none')) {
     if (items.length > 1)
       throw new UserError(
-        '"none" stands alone in --nemesis.',
-        'Leave it out, or leave out the rest.',
+        '--nemesis none cannot be combined with other faults.',
+        'Remove either "none" or the other faults.',
       );
     return [];
   }
@@ -45,25 +45,25 @@ export function parseNemesis(texts: readonly string[]): FaultChoice[] {
   return merge([...asked, ...(items.includes('swarm') ? drawn : [])]);
 }
 
-/** The text that parses to these choices. */
+/** Formats choices as a `--nemesis` value. */
 export function nemesisText(choices: readonly FaultChoice[]): string {
   if (choices.length === 0) return 'none';
   const named = choices.filter(({ swarm }) => swarm !== true).map(choiceText);
   return [...named, ...(named.length < choices.length ? ['swarm'] : [])].join(',');
 }
 
-/** One kind of fault as `--nemesis` takes it, with the shapes that the user named. */
+/** Formats one kind for `--nemesis`, with the shapes that the user named. */
 export function choiceText({ kind, shapes, shapesNamed }: FaultChoice): string {
   if (!shapesNamed) return kind;
   return shapes.length === 1 ? `${kind}:${shapes[0]}` : `${kind}:[${shapes.join(',')}]`;
 }
 
-/** Splits at the commas that stand outside brackets. */
+/** Splits at the commas outside brackets. */
 function splitItems(text: string): string[] {
   if ((text.match(/\[/g) ?? []).length !== (text.match(/\]/g) ?? []).length) {
     throw new UserError(
-      `--nemesis ${text}: a bracket is missing.`,
-      "Several shapes: 'partition:[one-way,bridge]', in quotes.",
+      `Invalid --nemesis "${text}": a bracket is missing.`,
+      "List several shapes in brackets and quote them: 'partition:[one-way,bridge]'.",
     );
   }
   return text
@@ -78,7 +78,7 @@ function parseItem(item: string): FaultChoice {
   if (kind === undefined) {
     const known = [...FAULT_KINDS, ...Object.keys(JEPSEN)];
     throw new UserError(
-      `--nemesis does not know "${item}".`,
+      `Unknown fault "${item}" in --nemesis.`,
       `${didYouMean(name, known)}Kinds: ${known.join(', ')}; none; all; swarm. A shape follows a colon: partition:halves.`,
     );
   }
@@ -104,7 +104,7 @@ function wholeKind(kind: FaultKind): FaultChoice {
   return { kind, shapes, shapesNamed: false, asked: false };
 }
 
-/** One choice per kind, in a fixed order: the order in `--nemesis` does not matter. */
+/** Merges the choices into one per kind, in a fixed order, so that the order in `--nemesis` does not matter. */
 function merge(choices: readonly FaultChoice[]): FaultChoice[] {
   return FAULT_KINDS.flatMap((kind) => {
     const same = choices.filter((choice) => choice.kind === kind);

@@ -1,4 +1,4 @@
-/** A place for tests of faults: processes that die and come back, and a time that goes on by itself. */
+/** A fake fault site for tests, with processes that can be killed and restarted, and a virtual clock. */
 import { nodeId } from '../../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import type { Fault } from './fault.ts';
@@ -7,7 +7,7 @@ import { now, told, type Work } from './work.ts';
 
 const NAMES = ['n1', 'n2', 'n3'];
 
-/** What a node says that is a full member of the latest view, but for `more`. */
+/** Returns the status of a full member of the latest view, with the given overrides. */
 export function status(name: NodeName, more: Partial<NodeStatus> = {}): NodeStatus {
   return {
     id: nodeId(name) ?? 0,
@@ -26,14 +26,14 @@ export function status(name: NodeName, more: Partial<NodeStatus> = {}): NodeStat
 export class Lab implements Place {
   readonly holdsTheDead: boolean;
   readonly dead = new Set<NodeName>();
-  /** Nodes that run and do not serve yet. */
+  /** The nodes that are running but not serving yet. */
   readonly starting = new Set<NodeName>();
   readonly still = new Map<NodeName, Set<number>>();
-  /** What was done, in order. */
+  /** The actions that were performed, in order. */
   readonly log: string[] = [];
-  /** Takes the place of what the nodes say. */
+  /** Overrides the statuses that the nodes report. */
   says: (() => readonly NodeStatus[] | undefined) | undefined;
-  /** How often links cannot be calmed. */
+  /** The number of upcoming attempts to heal a link fault that will fail. */
   stuck = 0;
   readonly #timers: { readonly atUs: number; readonly done: () => void }[] = [];
   #nowUs = 0;
@@ -42,7 +42,7 @@ export class Lab implements Place {
     this.holdsTheDead = holdsTheDead;
   }
 
-  /** Lets so much time go by. */
+  /** Advances the virtual clock. */
   pass(ms: number): void {
     const endUs = this.#nowUs + ms * 1000;
     for (;;) {
@@ -68,7 +68,7 @@ export class Lab implements Place {
   }
 
   *statuses(): Work<readonly NodeStatus[] | undefined> {
-    // Others have a turn meanwhile, as where nodes are asked.
+    // Yield to other work, as querying real nodes would.
     yield* this.sleep(1);
     if (this.says !== undefined) return this.says();
     return NAMES.filter((name) => !this.dead.has(name)).map((name) => status(name));

@@ -1,35 +1,35 @@
 /**
- * What faults need of a cluster. Simulated and real clusters both are a `Place`, so what a fault does is written once
- * (`kinds/`, `engine.ts`).
+ * Defines what faults need from a cluster. Simulated and real clusters both implement `FaultSite`, so each fault is
+ * implemented only once (`kinds/`, `engine.ts`).
  */
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import type { Link, Struck } from './strike.ts';
 import type { Work } from './work.ts';
 
-/** What was measured, by name: packets dropped, messages lost, milliseconds stopped, … */
+/** A fault's counters by name, such as packets dropped or milliseconds paused. */
 export type Counters = Readonly<Record<string, number>>;
 
 export interface Place {
-  /** Names of the nodes that the cluster has now. */
+  /** Returns the names of the cluster's current nodes. */
   nodes(): readonly NodeName[];
-  /** Monotonic time in µs; only differences mean anything. */
+  /** Returns a monotonic time in microseconds, with an arbitrary origin. */
   nowUs(): number;
   sleep(ms: number): Work<void>;
-  /** The statuses of the nodes that answer; undefined: nodes of this system report none. */
+  /** Yields the statuses of the nodes that respond, or undefined if the system does not report any. */
   statuses(): Work<readonly NodeStatus[] | undefined>;
-  /** True: the node serves clients. For systems whose nodes report no statuses. */
+  /** Yields whether the node is serving clients. It is used for systems that report no statuses. */
   serves(node: NodeName): Work<boolean>;
-  /** Pauses the process. False: it did not run. */
+  /** Pauses a node. Yields false if it was not running. */
   pause(node: NodeName, fault: number): Work<boolean>;
-  /** Resumes the process, unless another fault still pauses it. */
+  /** Resumes a node unless another fault still pauses it. */
   resume(node: NodeName, fault: number): Work<void>;
-  /** Ends the process without warning. False: it was down already. */
+  /** Kills a node. Yields false if it was already down. */
   kill(node: NodeName): Work<boolean>;
-  /** Starts it again on its old disk. False: it runs. */
+  /** Restarts a node with its existing disk. Yields false if it is already running. */
   start(node: NodeName): Work<boolean>;
   /**
-   * True: a kill also keeps a node down that was dead before it began. False in virtual time, where this would change
-   * what existing seeds do.
+   * Whether a kill also keeps down a node that was already dead. It is false in the simulator, where it would change
+   * the behaviour of existing seeds.
    */
   readonly holdsTheDead: boolean;
   readonly links: Links;
@@ -37,67 +37,64 @@ export interface Place {
   readonly members: Members;
 }
 
-/** What can be done to messages and packets. Each function throws where the cluster cannot do it. */
+/** Injects faults into messages and packets. Each method throws if the cluster does not support it. */
 export interface Links {
-  /** Does what `onLink` says to each link of the fault. */
+  /** Applies the fault's `onLink` effect to each of its links. */
   disturb(fault: Struck): Work<void>;
   /**
-   * Ends the fault. `sure`: nobody counts the packets that were struck, but there was so much traffic that some
-   * certainly were.
+   * Heals the fault. `sure` is set if the affected packets are not counted, but there was enough traffic that some were
+   * almost certainly affected.
    */
   calm(id: number): Work<{ readonly counters: Counters; readonly sure?: boolean }>;
-  /** Resets the connections between the ends of the links. Returns how many. */
+  /** Resets the connections between the ends of the links and yields their number. */
   reset(links: readonly Link[]): Work<number>;
 }
 
-/** Faults inside programs: their clock, their disk. */
+/** Injects clock and disk faults inside the nodes' processes. */
 export interface Programs {
   disturb(fault: Struck, nodes: readonly NodeName[]): Work<Counters>;
-  /** Ends the fault, and starts the programs again that exited because of it. */
+  /** Heals the fault and restarts the nodes that exited because of it. */
   mend(id: number, keeper: Keeper): Work<Counters>;
 }
 
-/**
- * Changes of the membership. Each function waits until the change has happened. False: it did not within a time limit
- * that the cluster sets.
- */
+/** Changes the membership. Each method waits for the change to complete, and yields false on timeout. */
 export interface Members {
-  /** The latest view that any node reports. */
+  /** Yields the latest view that any node reports. */
   view(): Work<Pick<NodeStatus, 'epoch' | 'members'>>;
-  /** Lets a node join, and waits until it serves as a member. */
+  /** Joins a node and waits until it is serving as a member. */
   comes(node: NodeName): Work<boolean>;
-  /** Lets a member leave, and waits until it has left. */
+  /** Removes a member gracefully and waits until it has left. */
   goes(node: NodeName): Work<boolean>;
-  /** Waits until the latest view has the node (`wanted`), or no longer has it. */
+  /** Waits until the node's presence in the latest view equals `wanted`. */
   has(node: NodeName, wanted: boolean): Work<boolean>;
-  /** Starts a brand-new node, which is no member yet. */
+  /** Starts a new node that is not yet a member. */
   add(): Work<NodeName>;
-  /** Ends a node for good. */
+  /** Stops and removes a node permanently. */
   remove(node: NodeName): Work<void>;
 }
 
-/** Knows all faults that are on. This is the `FaultEngine`. */
+/** Coordinates the active faults. `FaultEngine` implements it. */
 export interface Keeper {
   /**
-   * Returns those of `nodes` that may be struck now because enough others hold the data, and notes them in
-   * `on.nodes`.
+   * Yields the subset of `nodes` that can be affected now while enough others have the data, and records it on the
+   * fault.
    */
   claim(on: Applied, nodes: readonly NodeName[]): Work<readonly NodeName[]>;
-  /** Starts those of the nodes that no fault keeps down. Returns how many it started. */
+  /** Restarts the nodes that no fault keeps down, and yields their number. */
   startAll(nodes: readonly NodeName[]): Work<number>;
 }
 
-/** A fault that is on. */
+/** The state of an active fault. */
 export interface Applied {
   readonly fault: Struck;
-  /** Nodes that it did strike. */
+  /** The nodes that the fault actually affected. */
   nodes: readonly NodeName[];
-  /** Nodes that it keeps down. */
+  /** The nodes that the fault keeps down. */
   down: readonly NodeName[];
   readonly counters: Record<string, number>;
-  /** Whether it had an effect; absent: the counters tell. */
+  /** Whether the fault took effect. If it is omitted, the counters decide. */
   bitten?: boolean;
   error?: string;
-  /** Ends the fault. If this throws, the fault is still on. */
+  /** Heals the fault. If this throws, the fault is still active. */
   undo: () => Work<void>;
 }

@@ -1,23 +1,23 @@
-/** What can be done inside a program: to its clock, to its disk. */
+/** Defines the faults that a process can inject into its own clock and disk. */
 
 export type ClockEffect =
-  /** The wall clock is off by `offsetMs`. Incarnation numbers are made from this clock. */
+  /** Offsets the wall clock, from which incarnation numbers are derived. */
   | { readonly clock: 'skew'; readonly offsetMs: number }
-  /** The monotonic clock jumps. Where it would go backward, it stands still until true time has caught up. */
+  /** Makes the monotonic clock jump. Instead of going backward, it stalls until real time catches up. */
   | { readonly clock: 'jump'; readonly offsetMs: number }
-  /** The monotonic clock runs faster than true time, by `ratePpm` millionths. */
+  /** Makes the monotonic clock run faster than real time by `ratePpm` parts per million. */
   | { readonly clock: 'drift'; readonly ratePpm: number }
-  /** The monotonic clock jumps, and jumps back, every `periodMs`. */
+  /** Makes the monotonic clock jump forth and back every `periodMs`. */
   | { readonly clock: 'strobe'; readonly offsetMs: number; readonly periodMs: number };
 
 export type DiskEffect =
-  /** Writes fail because the disk is full. `atOnce`: the program writes something right away. */
+  /** Fails writes as if the disk were full. If `atOnce` is set, the process writes immediately. */
   | { readonly disk: 'full'; readonly atOnce: boolean }
-  /** Writes fail or, with `onSync`, fsyncs. */
+  /** Fails writes or, if `onSync` is set, fsync calls. */
   | { readonly disk: 'eio'; readonly onSync: boolean; readonly atOnce: boolean }
-  /** Each fsync begins late. */
+  /** Delays each fsync. */
   | { readonly disk: 'slow'; readonly delayMs: number }
-  /** The program dies before its next fsync. What was not synced is lost; with `torn`, half of it. */
+  /** Kills the process before its next fsync. Unsynced data is lost, or half of it with `torn`. */
   | { readonly disk: 'lose-unsynced' | 'torn' };
 
 export type ProgramEffect = ClockEffect | DiskEffect;

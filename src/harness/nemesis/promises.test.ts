@@ -29,8 +29,8 @@ const fault = (over: Partial<Fault> & Pick<Fault, 'kind' | 'shape'>): Fault => (
   ...over,
 });
 
-describe('every schedule that is drawn keeps the promises', () => {
-  test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])('%i nodes', (n) => {
+describe('generated schedules', () => {
+  test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])('satisfy the constraints with %i nodes', (n) => {
     let deadly = 0;
     for (let seed = 0; seed < 250; seed++) {
       const nemesis = MIXES[seed % MIXES.length] as string;
@@ -45,7 +45,7 @@ describe('every schedule that is drawn keeps the promises', () => {
     else expect(deadly).toBeGreaterThan(250);
   });
 
-  test('and what was asked for has its turn', () => {
+  test('include every requested kind', () => {
     for (let seed = 0; seed < 200; seed++) {
       const options = { durationNs: undefined, intervalNs: undefined };
       const mix = parseNemesis(['kill,pause,partition,disk']);
@@ -55,12 +55,12 @@ describe('every schedule that is drawn keeps the promises', () => {
   });
 });
 
-describe('what breaks a promise', () => {
+describe('constraint violations', () => {
   const later = (s: number) => ({ atNs: 1e9 + s * 1e9 });
   const kill = (node: NodeName, s = 0): Fault =>
     fault({ kind: 'kill', shape: 'one', nodes: [node], ...later(s) });
 
-  test('all at once, and one after the other before any holds the data again', () => {
+  test('include killing all nodes at once, or in turn before any has recovered', () => {
     expect(keepsPromises([fault({ kind: 'kill', shape: 'all', nodes: three })], three)).toMatch(
       /kill:all of n1 n2 n3 at 1.0 s may take the memory of the last full member/,
     );
@@ -72,7 +72,7 @@ describe('what breaks a promise', () => {
     );
   });
 
-  test('a kill of those who keep the data while the others were given up', () => {
+  test('include killing the only nodes with the data while the rest are evicted', () => {
     const halves = fault({
       kind: 'partition',
       shape: 'halves',
@@ -87,7 +87,7 @@ describe('what breaks a promise', () => {
     expect(keepsPromises([paused, both], three)).toMatch(/last full member/);
   });
 
-  test('two kills while a roll goes on', () => {
+  test('include two kills during a rolling kill', () => {
     const roll = fault({ kind: 'kill', shape: 'rolling', nodes: three, forNs: 8e9 });
     expect(keepsPromises([roll], three)).toBeUndefined();
     expect(keepsPromises([roll, kill('n1', 2)], three)).toBeUndefined();
@@ -95,7 +95,7 @@ describe('what breaks a promise', () => {
     expect(keepsPromises([roll, kill('n1', 2), kill('n2', 3)], three)).toMatch(/last full member/);
   });
 
-  test('clocks beyond what leases allow for; a skew of the wall clock is no such thing', () => {
+  test('include clock errors beyond the lease tolerance, but not wall clock skew', () => {
     const clock = (shape: string, params: Fault['params']): string | undefined =>
       keepsPromises([fault({ kind: 'clock', shape, nodes: ['n1'], params })], three);
     expect(clock('drift', { ratePpm: -5000 })).toMatch(/drift by -5000 ppm/);
@@ -103,7 +103,7 @@ describe('what breaks a promise', () => {
     expect(clock('skew', { offsetMs: 500 })).toBeUndefined();
   });
 
-  test('a fault without an end', () => {
+  test('include a fault that never ends', () => {
     expect(keepsPromises([{ ...kill('n1'), forNs: Infinity }], three)).toMatch(/never undone/);
   });
 });

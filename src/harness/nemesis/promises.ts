@@ -1,39 +1,37 @@
 /**
- * Checks that a schedule leaves a protocol what it cannot do without. Pure.
+ * Checks that a schedule respects the assumptions that the protocols depend on.
  *
- * Data live in the memory of the members, so at every moment at least one full member has to keep them. A node that
- * dies loses its memory. A node without which the others went on has to start anew. Both lack the data until they
- * have copied them again. Clocks may be off by no more than leases allow for, and every fault has an end. No shape
- * wipes a disk or changes what was synced, so the votes of the members are safe in any schedule.
+ * Data lives in the members' memory, so at least one full member must have it at all times. A killed node loses its
+ * memory, and an evicted node must start from scratch. Both lack the data until they have copied it again. Clock errors
+ * must stay within the tolerance of leases, and every fault must end. No shape wipes a disk or alters synced data, so
+ * the members' votes are safe under any schedule.
  *
- * A schedule cannot foresee chance, such as a member that is dropped because too many messages were lost. For that
- * there is the parameter `survivors`, which is checked when the fault begins.
+ * A schedule cannot foresee random events, such as an eviction after too many lost messages. The `survivors` parameter
+ * covers those, and is checked when the fault is injected.
  */
 import type { NodeName } from '../../base/operation.ts';
 import type { Fault } from './fault.ts';
 import { KINDS, shapeOf } from './kinds.ts';
 import type { Link } from './strike.ts';
 
-/** How long a node may take to hold all data again, once the fault that ended its membership is over. */
+/** How long a node may take to recover all data after the fault that evicted it has ended. */
 export const REJOIN_NS = 5e9;
-/**
- * Shorter than any time-out by which nodes suspect each other: no one goes on without a node that is silent for less.
- */
+/** This is shorter than any failure detection timeout, so a node that is silent for less is never evicted. */
 export const UNNOTICED_NS = 350e6;
 
-/** A period in which nodes may lack the data. */
+/** A period during which some nodes may lack the data. */
 interface Lack {
   readonly nodes: readonly NodeName[];
   readonly fromNs: number;
   readonly toNs: number;
 }
 
-/** True: the fault kills nodes, and the data in their memory are lost. */
+/** Returns whether the fault kills nodes and thereby destroys their in-memory data. */
 export function isDeadly({ kind, shape }: Pick<Fault, 'kind' | 'shape'>): boolean {
   return KINDS[kind].costs(shape) === 'memory';
 }
 
-/** Undefined: the schedule keeps all promises. Else the sentence that says which it breaks, and where. */
+/** Returns a description of the first constraint that the schedule violates, if any. */
 export function keepsPromises(
   faults: readonly Fault[],
   nodes: readonly NodeName[],
@@ -45,7 +43,7 @@ export function keepsPromises(
   return undefined;
 }
 
-/** The promise that `fault` breaks when the others of `faults` are on too, in words. `faults` may contain it. */
+/** Describes the constraint that `fault` violates in combination with `faults`, which may include it. */
 export function brokenBy(
   fault: Fault,
   faults: readonly Fault[],
@@ -57,7 +55,7 @@ export function brokenBy(
 function neverEnds(fault: Fault): string | undefined {
   return Number.isFinite(fault.forNs) && fault.forNs > 0
     ? undefined
-    : `${nameOf(fault)} is never undone`;
+    : `${nameOf(fault)} is never healed`;
 }
 
 function beyondBounds(fault: Fault): string | undefined {
@@ -77,8 +75,8 @@ function takesLastMemory(
   );
   const lacks = near.flatMap((other) => lacksOf(other, nodes));
   const rolls = near.filter(isRolling).length;
-  // A rolling kill takes one node at a time, and who will lead is not known beforehand: either counts as one node,
-  // which may be any.
+  // A rolling kill affects one node at a time, and the leader is not known in advance. Each counts as one arbitrary
+  // node.
   const single = isRolling(fault) || fault.nodes === 'leader';
   const struck = single ? [] : fault.nodes;
   const wanted = 1 + (single ? 1 : 0) + rolls;
@@ -88,27 +86,27 @@ function takesLastMemory(
     const lacking = new Set([...struck, ...without.flatMap((lack) => lack.nodes)]);
     const left = nodes.filter((node) => !lacking.has(node)).length;
     if (left < wanted)
-      return `${nameOf(fault)} may take the memory of the last full member: no other node is sure to hold the data then`;
+      return `${nameOf(fault)} may kill the last full member: no other node is certain to have the data at that time`;
   }
   return undefined;
 }
 
 const isRolling = (fault: Fault): boolean => shapeOf(fault)?.inTurn === true;
 
-/** Until when a fault may keep nodes from holding the data. */
+/** Returns the time until which a fault may keep nodes from having the data. */
 export function reachNs(fault: Pick<Fault, 'atNs' | 'forNs'>): number {
   return fault.atNs + fault.forNs + REJOIN_NS;
 }
 
-/** Results of `findLacks`, which is asked about the same faults for every candidate. */
+/** Caches the results of `findDataGaps`, which is called with the same faults for every candidate. */
 const found = new WeakMap<
   Fault,
   { readonly nodes: readonly NodeName[]; readonly lacks: readonly Lack[] }
 >();
 
 /**
- * Which nodes may lack the data because of a fault, and when. Rolling kills are not in it: `takesLastMemory` counts
- * them itself.
+ * Returns which nodes may lack the data because of a fault, and when. Rolling kills are excluded, because
+ * `killsLastCopy` counts them itself.
  */
 function lacksOf(fault: Fault, nodes: readonly NodeName[]): readonly Lack[] {
   const known = found.get(fault);
@@ -134,8 +132,8 @@ function struckBy(fault: Fault, nodes: readonly NodeName[]): readonly NodeName[]
 }
 
 /**
- * Nodes that may lose their membership by a partition: all with a cut link, except those of a majority whose members
- * all reach each other and that is cut off from the rest in both directions.
+ * Returns the nodes that a partition may evict. These are all nodes with a cut link, except those in a fully connected
+ * majority that is cut off from the rest in both directions.
  */
 function exposed(fault: Fault, nodes: readonly NodeName[]): readonly NodeName[] {
   if (fault.nodes === 'leader' && fault.links.length === 0) return nodes;

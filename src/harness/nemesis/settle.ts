@@ -1,7 +1,8 @@
 /**
- * Changes a drawn schedule so that it keeps its promises (see `promises.ts`). Where a fault would kill the last node
- * that holds the data, its nodes are drawn again; where no nodes will do, it is left out. Faults that kill nobody
- * stay as they are. Of each kind one fault must have an effect (`sure`): kills leave it nodes that are alive. Pure.
+ * Adjusts a generated schedule so that it satisfies the constraints in `constraints.ts`. If a fault would kill the last
+ * node that has the data, other nodes are chosen, and if no choice works, the fault is dropped. Faults that kill no
+ * node are unchanged. One fault of each kind is guaranteed to take effect (`sure`), so kills must leave some of its
+ * nodes alive.
  */
 import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
@@ -9,7 +10,7 @@ import type { Fault } from './fault.ts';
 import { KINDS, shapeOf } from './kinds.ts';
 import { brokenBy, isDeadly, reachNs } from './promises.ts';
 
-/** A time at which a fault may begin, and how long it may last. */
+/** The earliest start and the maximum duration of a fault. */
 export interface Slot {
   readonly atNs: number;
   readonly forNs: number;
@@ -17,21 +18,21 @@ export interface Slot {
 
 export interface SettleOptions {
   readonly slots: readonly Slot[];
-  /** True: the schedule has no fixed end. */
+  /** Whether the schedule has no fixed end. */
   readonly open: boolean;
-  /** The drawn faults that must have an effect. */
+  /** The faults that must take effect. */
   readonly sure: ReadonlySet<Fault>;
-  /** A fault that began so long before its nodes are taken away has had its effect. */
+  /** A fault that starts this long before its nodes go down is assumed to have taken effect. */
   readonly headNs: number;
 }
 
-/** How long a killed node may take until it exchanges messages again. */
+/** How long a killed node may take to exchange messages again. */
 const START_NS = 5e9;
 
 /**
- * Returns the faults in order of time. A sure fault that found no nodes moves to another of the `slots`, or behind
- * all others if the schedule has no fixed end (`open`). If there is no such place and its kind would be missing
- * altogether, faults that are not the sure ones of their kinds are left out to make room.
+ * Returns the adjusted faults in time order. A guaranteed fault for which no nodes work moves to another slot, or to
+ * the end if the schedule is open-ended. If that fails and its kind would be missing entirely, non-guaranteed faults
+ * are dropped to make room.
  */
 export function settle(
   random: Random,
@@ -66,7 +67,7 @@ export function settle(
   return settled.sort((a, b) => a.atNs - b.atNs);
 }
 
-/** What a fault has to fit in with. */
+/** The schedule so far, with which a new fault must be compatible. */
 interface Plan {
   readonly nodes: readonly NodeName[];
   readonly settled: Fault[];
@@ -74,7 +75,10 @@ interface Plan {
   readonly headNs: number;
 }
 
-/** Settles one of `homeless`, and leaves out faults that are in its way; changes nothing if that is impossible. */
+/**
+ * Places one of the unplaced faults by dropping the faults that conflict with it. Changes nothing if that is
+ * impossible.
+ */
 function makeRoom(
   random: Random,
   homeless: readonly Fault[],
@@ -95,7 +99,7 @@ function makeRoom(
   settled.splice(0, settled.length, ...all);
 }
 
-/** True: the first fault of a kind that has no sure one. The kind would be missing without it. */
+/** Returns whether this is the first fault of a kind that has no guaranteed one, so that the kind depends on it. */
 function isLastOfKind(fault: Fault, settled: readonly Fault[], sure: ReadonlySet<Fault>): boolean {
   const own = settled.filter(({ kind }) => kind === fault.kind);
   return own[0] === fault && !own.some((each) => sure.has(each));
@@ -103,7 +107,10 @@ function isLastOfKind(fault: Fault, settled: readonly Fault[], sure: ReadonlySet
 
 const NONE: ReadonlySet<Fault> = new Set();
 
-/** The fault, on other nodes if need be, so that no promise is broken; undefined: no nodes will do. */
+/**
+ * Returns the fault, moved to other nodes if necessary to satisfy the constraints, or undefined if no choice of nodes
+ * works.
+ */
 function fit(random: Random, fault: Fault, plan: Plan): Fault | undefined {
   const { nodes, settled, sure, headNs } = plan;
   const near = settled.filter(
@@ -121,8 +128,8 @@ function fit(random: Random, fault: Fault, plan: Plan): Fault | undefined {
 }
 
 /**
- * True: the fault has no effect, since all of its nodes, or one end of each of its links, are dead or paused
- * meanwhile.
+ * Returns whether a fault would have no effect, because all of its nodes, or one end of each of its links, are dead or
+ * paused.
  */
 function comesToNothing(fault: Fault, others: readonly Fault[], headNs: number): boolean {
   const endNs = fault.atNs + Math.min(fault.forNs, headNs);
@@ -139,7 +146,7 @@ function comesToNothing(fault: Fault, others: readonly Fault[], headNs: number):
   return fault.nodes.every((node) => gone.has(node));
 }
 
-/** The fault as drawn, then on other nodes of the same number, then on fewer and fewer. */
+/** Lists the fault as generated, then on other sets of the same size, then on progressively fewer nodes. */
 function candidates(random: Random, fault: Fault, nodes: readonly NodeName[]): Fault[] {
   if (fault.nodes === 'leader' || shapeOf(fault)?.inTurn) return [fault];
   const order = random.shuffle(nodes);
@@ -154,7 +161,7 @@ function candidates(random: Random, fault: Fault, nodes: readonly NodeName[]): F
   return [fault, ...others.flat()];
 }
 
-/** The first of the faults that can begin in one of the places; undefined: none can. */
+/** Returns the first of the faults that fits into one of the slots, if any. */
 function elsewhere(
   random: Random,
   homeless: readonly Fault[],

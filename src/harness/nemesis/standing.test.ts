@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { status } from './place.case.ts';
 import { holdersOf } from './standing.ts';
 
-test('who holds the data: full members of the latest view, in their present lives', () => {
+test('counts only the current incarnations of full members of the latest view as having the data', () => {
   const names = ['n1', 'n2', 'n3'];
   expect(holdersOf(names.map((name) => status(name)))).toEqual(names);
   expect(holdersOf([status('n1', { epoch: 3 }), status('n2')])).toEqual(['n2']);

@@ -1,13 +1,12 @@
 /**
- * What the statuses of the nodes say together: who holds the data, who leads, and which nodes a fault may strike.
- * Pure.
+ * Derives cluster state from the nodes' statuses: which nodes have the data, which is the leader, and which a fault may
+ * affect.
  */
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeId, NodeName, NodeStatus } from '../../base/operation.ts';
 
 /**
- * Nodes that hold all data: the full members of the latest view that any node reports, if they know this view
- * themselves.
+ * Returns the nodes that have all data: the full members of the latest reported view that know this view themselves.
  */
 export function holdersOf(statuses: readonly NodeStatus[]): NodeName[] {
   const latest = Math.max(0, ...statuses.map(({ epoch }) => epoch));
@@ -23,8 +22,8 @@ export function holdersOf(statuses: readonly NodeStatus[]): NodeName[] {
 }
 
 /**
- * Those of `asked` that may be struck, so that `survivors` others hold the data. Nodes that another fault kills
- * (`doomed`) do not count as survivors.
+ * Returns the subset of `targets` that can be affected while `survivors` other nodes keep the data. Nodes that another
+ * fault kills (`doomed`) do not count as survivors.
  */
 export function unspared(
   asked: readonly NodeName[],
@@ -39,7 +38,7 @@ export function unspared(
   return enough ? asked.filter((node) => !keep.includes(node)) : [];
 }
 
-/** The id that is named most often, the lowest of several; undefined: no id is named. */
+/** Returns the most frequent id, or the lowest on a tie. Returns undefined if there are no ids. */
 export function mostNamed(named: readonly (NodeId | null | undefined)[]): NodeId | undefined {
   const votes = new Map<NodeId, number>();
   for (const id of named)

@@ -1,34 +1,34 @@
-/** What all kinds of faults have in common: the nodes and links that they strike, times, parameters. */
+/** Defines the fields that all kinds of faults share: the affected nodes and links, the timing and the parameters. */
 import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 
-/** A directed pair: from the first to the second. */
+/** A directed link, as `[from, to]`. */
 export type Link = readonly [NodeName, NodeName];
 
-/** A fault without its kind. */
+/** The fields of a fault other than its kind. */
 export interface Struck {
-  /** Unique in a schedule, from 1. */
+  /** The fault's id, which is unique within a schedule and starts at 1. */
   readonly id: number;
-  /** Which of the kind's shapes: `halves`, `one-way`, `delay`, … ('' where the kind has only one). */
+  /** The variant of the kind, such as `halves`, `one-way` or `delay`. It is empty if the kind has only one. */
   readonly shape: string;
-  /** Since the first operation. */
+  /** The injection time in nanoseconds, relative to the first operation. `forNs` is the duration. */
   readonly atNs: number;
   readonly forNs: number;
-  /** Nodes struck; `leader` is resolved when the fault is injected. */
+  /** The affected nodes. The value `leader` is resolved when the fault is injected. */
   readonly nodes: readonly NodeName[] | 'leader';
-  /** Links cut or disturbed, each in its direction. */
+  /** The affected links. List a link in both directions to affect both. */
   readonly links: readonly Link[];
-  /** By kind and shape: `delayMs`, `jitterMs`, `percent`, … */
+  /** The parameters of the kind and shape, such as `delayMs`, `jitterMs` and `percent`. */
   readonly params: Readonly<Record<string, number>>;
 }
 
 export type Params = Struck['params'];
 
-/** What was drawn for a fault. */
+/** The randomly chosen nodes, links and parameters of a fault. */
 export type Strike = Pick<Struck, 'nodes' | 'links' | 'params'> & {
-  /** Duration, where the shape sets one; absent: until the end of its slot. */
+  /** The duration, if the shape sets one. By default the fault lasts until the end of its slot. */
   readonly forNs?: number;
 };
 
-/** Draws a strike; undefined: the shape does not exist with so few nodes. */
+/** Makes a random selection. Returns undefined if there are too few nodes for the shape. */
 export type Draw = (random: Random, nodes: readonly NodeName[]) => Strike | undefined;

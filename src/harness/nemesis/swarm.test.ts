@@ -16,7 +16,7 @@ const kindsOf = (faults: readonly Fault[]): string[] => [
   ...new Set(faults.map(({ kind }) => kind)),
 ];
 
-test('each seed has kinds of its own, never none; all of them come in time', () => {
+test('picks a non-empty set of kinds per seed and eventually covers all of them', () => {
   const drawn = Array.from({ length: 60 }, (_, seed) => kindsOf(faultsOf(seed)).sort());
   for (const kinds of drawn) expect(kinds.length).toBeGreaterThan(0);
   expect(new Set(drawn.map(String)).size).toBeGreaterThan(30);
@@ -26,25 +26,25 @@ test('each seed has kinds of its own, never none; all of them come in time', () 
   expect(drawn.some((kinds) => kinds.length > 6)).toBe(true);
 });
 
-test('a seed always draws the same', () => {
+test('is deterministic for a seed', () => {
   expect(faultsOf(3)).toEqual(faultsOf(3));
 });
 
-test('what is named beside it takes part in every seed', () => {
+test('includes explicitly named kinds for every seed', () => {
   for (let seed = 0; seed < 30; seed++)
     expect(kindsOf(faultsOf(seed, 'swarm,pause'))).toContain('pause');
   expect(nemesisText(parseNemesis(['swarm,pause:one']))).toBe('pause:one,swarm');
   expect(parseNemesis([nemesisText(parseNemesis(['swarm']))])).toEqual(parseNemesis(['swarm']));
 });
 
-test('what cannot be done here is skipped, not drawn', () => {
+test('skips unsupported kinds instead of picking them', () => {
   const unable = { ...able, loss: 'no packets' };
   for (let seed = 0; seed < 30; seed++) {
     expect(kindsOf(faultsOf(seed, 'swarm', NODES, unable))).not.toContain('loss');
   }
 });
 
-test('strength is a share of messages, between 1 and 90 %', () => {
+test('scales the share of affected messages within 1 to 90 %', () => {
   const fault: Fault = {
     id: 1,
     kind: 'loss',

@@ -1,7 +1,7 @@
 /**
- * Swarm testing (Groce et al., ISSTA 2012): a run with all faults hides errors that a run with a few of them finds.
- * So each seed draws which kinds take part, in which shapes, how strong they are, and how quickly they follow each
- * other. Each kind has a random generator of its own. Pure.
+ * Implements swarm testing (Groce et al., ISSTA 2012). A run with every fault can hide bugs that a run with only a few
+ * exposes, so each seed picks the kinds, their shapes, their intensity and their frequency. Each kind has its own
+ * random generator.
  */
 import type { Random } from '../../base/random.ts';
 import type { Fault } from './fault.ts';
@@ -11,7 +11,7 @@ const STRENGTHS = [0.4, 1, 1, 1.5] as const;
 const PACES = [0.5, 1, 1, 2.5] as const;
 const MOST_PERCENT = 90;
 
-/** The choices that take part: those that the user named, and those that the seed draws; at least one. */
+/** Returns the choices that the user named plus those that the seed picks. The result has at least one. */
 export function drawSwarm(random: Random, choices: readonly FaultChoice[]): FaultChoice[] {
   const drawn = choices.map((choice) => {
     if (choice.swarm !== true) return choice;
@@ -30,12 +30,12 @@ function drawShapes(random: Random, choice: FaultChoice): FaultChoice {
   return { ...choice, shapes, strength: random.pick(STRENGTHS) };
 }
 
-/** Factor for the gaps between faults, drawn by the seed; 1 without `swarm`. */
+/** Returns the seed's factor for the gaps between faults, which is 1 without `swarm`. */
 export function paceOf(random: Random, choices: readonly FaultChoice[]): number {
   return choices.some(({ swarm }) => swarm) ? random.split('swarm pace').pick(PACES) : 1;
 }
 
-/** Multiplies the share of messages or packets that the fault strikes. */
+/** Scales the share of messages or packets that the fault affects. */
 export function withStrength(fault: Fault, strength = 1): Fault {
   const { percent } = fault.params;
   if (strength === 1 || percent === undefined) return fault;

@@ -1,8 +1,8 @@
-/** One text of work, in virtual time and among promises. */
+/** Tests that the same generator code runs with both callbacks and promises. */
 import { expect, test } from 'vitest';
 import { all, carryOut, promised, promiseOf, told, type Work } from './work.ts';
 
-/** Doubles what it is told, or says what went wrong. */
+/** Doubles the number that it receives, or returns the error message. */
 function* doubled(number: () => Work<number>): Work<number | string> {
   try {
     return 2 * (yield* number());
@@ -13,7 +13,7 @@ function* doubled(number: () => Work<number>): Work<number | string> {
 
 const no = (): Promise<never> => Promise.reject(new Error('no'));
 
-test('waits for calls and for promises alike, and catches what went wrong', async () => {
+test('awaits both callbacks and promises and catches their errors', async () => {
   expect(await promiseOf(doubled(() => told((done) => done(4))))).toBe(8);
   expect(await promiseOf(doubled(() => promised(async () => 5)))).toBe(10);
   expect(await promiseOf(doubled(() => promised(no)))).toBe('no');
@@ -24,7 +24,7 @@ const never = (error: unknown): never => {
   throw error;
 };
 
-test('goes on inside the call that it waits for', () => {
+test('resumes synchronously inside the callback', () => {
   let tell: (value: number) => void = () => {};
   const seen: unknown[] = [];
   const work = doubled(() => told((done) => (tell = done)));
@@ -34,7 +34,7 @@ test('goes on inside the call that it waits for', () => {
   expect(seen).toEqual([6]);
 });
 
-test('waits as often as it likes for what is there already', () => {
+test('awaits any number of immediate results without overflowing the stack', () => {
   let sum = 0;
   const count = function* (): Work<void> {
     for (let i = 0; i < 100_000; i++) sum += yield* told<number>((done) => done(1));
@@ -43,7 +43,7 @@ test('waits as often as it likes for what is there already', () => {
   expect(sum).toBe(100_000);
 });
 
-test('several at once: begun in their order, over with the last', async () => {
+test('starts concurrent work in order and finishes with the last', async () => {
   const log: number[] = [];
   const one = (ms: number): Work<number> =>
     promised(async () => {

@@ -1,12 +1,12 @@
 /**
- * Functions that wait, written once for virtual time and for real processes. They are generators and read like async
- * functions, with `yield*` for `await`. What they wait for comes by a callback in virtual time, and by a promise from
- * processes. After a callback the function goes on within that call and not in a later turn of the event loop, so
- * that runs in virtual time are repeatable.
+ * Asynchronous functions that work in both virtual and real time. They are generators that read like async functions,
+ * with `yield*` in place of `await`. Results arrive by callback in the simulator and by promise from real processes. A
+ * callback resumes the generator synchronously rather than on a later turn of the event loop, which keeps simulated
+ * runs deterministic.
  */
 
 type Tell = (value: unknown) => void;
-/** Begins something, and calls one of the two functions once when it is over, perhaps at once. */
+/** Starts an operation and calls exactly one of the callbacks when it finishes, possibly synchronously. */
 type Begin = (done: Tell, failed: Tell) => void;
 
 export type Work<T> = Generator<Begin, T, unknown>;
@@ -18,7 +18,7 @@ export function* told<T>(
   return (yield begin as Begin) as T;
 }
 
-/** Calls `act` without waiting. */
+/** Wraps a synchronous function as work. */
 export function now<T>(act: () => T): Work<T> {
   return told((done) => done(act()));
 }
@@ -27,7 +27,7 @@ export function promised<T>(promise: () => Promise<T>): Work<T> {
   return told((done, failed) => void promise().then(done, failed));
 }
 
-/** Runs the work, and calls `done` or `failed` when it is over. */
+/** Runs the work and calls `done` or `failed` when it finishes. */
 export function carryOut<T>(
   work: Work<T>,
   done: (value: T) => void,
@@ -65,7 +65,7 @@ export function promiseOf<T>(work: Work<T>): Promise<T> {
   return new Promise((resolve, reject) => carryOut(work, resolve, reject));
 }
 
-/** Runs all of the works at once, like `Promise.allSettled`. */
+/** Runs the works concurrently, like `Promise.allSettled`. */
 export function settled<T>(works: readonly Work<T>[]): Work<readonly PromiseSettledResult<T>[]> {
   return told((done) => {
     const results: PromiseSettledResult<T>[] = [];
@@ -84,7 +84,7 @@ export function settled<T>(works: readonly Work<T>[]): Work<readonly PromiseSett
   });
 }
 
-/** Runs all of the works at once. If any failed, it throws when all are over: the error of the first in their order. */
+/** Runs the works concurrently and waits for all of them. If any failed, throws the error of the first in the list. */
 export function* all<T>(works: readonly Work<T>[]): Work<readonly T[]> {
   return (yield* settled(works)).map((result) => {
     if (result.status === 'rejected') throw result.reason;

@@ -30,7 +30,7 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
-test('the newest of several versions is found, and says which it is', async () => {
+test('finds the newest of several versions and reports its version', async () => {
   const newest = join(dir, '15', 'bin', 'hermes-some-db');
   expect(findProgram(need('hermes-some-db'))).toBe(newest);
   expect(findProgram(need('hermes-no-db'))).toBeUndefined();
@@ -42,14 +42,14 @@ test('the newest of several versions is found, and says which it is', async () =
   });
 });
 
-test('what is missing is named, with the line that installs it', async () => {
+test('names a missing program and the command that installs it', async () => {
   await expect(chosenBuild(target('hermes-no-db'), undefined)).rejects.toMatchObject({
     message: expect.stringContaining('hermes-no-db'),
     hint: expect.stringContaining(installLine([need('hermes-no-db')])),
   });
 });
 
-test('a package that Debian lacks has a folder of its own', () => {
+test('looks for a non-Debian package in its own directory', () => {
   const mongod = { program: 'mongod', package: 'mongodb', from: 'conda-forge' } as const;
   expect(installLine([mongod])).toBe('micromamba create -p /opt/mongodb -c conda-forge mongodb');
   expect(installLine([need('a'), need('b'), mongod], 'apt-get')).toMatch(
@@ -60,9 +60,9 @@ test('a package that Debian lacks has a folder of its own', () => {
 test.each([
   ['apt-get', 'apt-get install mariadb-server galera-4'],
   ['dnf', 'dnf install mariadb-server mariadb-server-galera'],
-  ['brew', 'brew install mariadb, and install libgalera_smm.so in a directory of the PATH'],
-  [null, 'install mariadbd, libgalera_smm.so in a directory of the PATH'],
-] as const)('the install hint fits the package manager %s', (manager, line) => {
+  ['brew', 'brew install mariadb, and install libgalera_smm.so in a directory on your PATH'],
+  [null, 'install mariadbd, libgalera_smm.so in a directory on your PATH'],
+] as const)('adapts the install hint to the package manager %s', (manager, line) => {
   const needs = [
     { program: 'mariadbd', package: 'mariadb-server' },
     { program: 'libgalera_smm.so', package: 'galera-4' },
@@ -70,13 +70,13 @@ test.each([
   expect(installLine(needs, manager)).toBe(line);
 });
 
-test('an earlier directory pattern takes precedence over a later one', () => {
+test('prefers an earlier directory pattern to a later one', () => {
   const folders = [join(dir, '9', 'bin'), join(dir, '*', 'bin')];
   const found = findProgram({ ...need('hermes-some-db'), folders });
   expect(found).toBe(join(dir, '9', 'bin', 'hermes-some-db'));
 });
 
-test('a build of one’s own takes the place of the installed one', async () => {
+test("uses the user's build instead of the installed one", async () => {
   const own = join(dir, '9', 'bin', 'hermes-some-db');
   const build = await chosenBuild(target('hermes-some-db'), own);
   expect(build?.version).toBe('9.2-rc.1');
@@ -85,6 +85,6 @@ test('a build of one’s own takes the place of the installed one', async () => 
   expect(started?.command).toBe(own);
   expect(started?.env?.['PATH']).toContain(join(dir, '9', 'bin'));
   await expect(chosenBuild(target('hermes-some-db'), join(dir, 'nope'))).rejects.toThrow(
-    'is no program that can be run',
+    'is not an executable file',
   );
 });

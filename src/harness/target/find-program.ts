@@ -1,4 +1,4 @@
-/** The programs of other people's systems on this machine: where they are, and which build it is. */
+/** Locates the executables of external systems on this machine and identifies their builds. */
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { createReadStream, globSync } from 'node:fs';
@@ -9,18 +9,18 @@ import { UserError } from '../../base/user-error.ts';
 import type { NeededProgram, Program, Target } from '../target.ts';
 import { findTool, isTool } from '../cluster/netns/tool.ts';
 
-/** What was tested, so that it can be told from other builds. */
+/** Identifies the build of a system that was tested. */
 export interface Build {
-  /** Of the program; of a container image, its name. */
+  /** The path of the executable, or the name of the container image. */
   readonly path: string;
-  /** As the program tells it; absent: it does not. */
+  /** The version that the program reports, if any. */
   readonly version?: string;
   readonly sha256: string;
 }
 
 const VERSION_WITHIN_MS = 10_000;
 
-/** Undefined: it is not installed. */
+/** Returns the path of a program, or undefined if it is not installed. */
 export function findProgram(need: NeededProgram): string | undefined {
   const { program, folders = [] } = need;
   const patterns = need.from === undefined ? folders : [...folders, `${folderOf(need)}/bin`];
@@ -33,7 +33,7 @@ function byNumber(a: string, b: string): number {
   return a.localeCompare(b, 'en', { numeric: true });
 }
 
-/** Which build the file is. */
+/** Identifies the build of an executable by its version and checksum. */
 export async function buildOf(path: string, { version }: NeededProgram): Promise<Build> {
   const hash = createHash('sha256');
   await pipeline(createReadStream(path), hash);
@@ -50,14 +50,14 @@ export async function versionOf(
   return versionIn(`${said?.stdout ?? ''}${said?.stderr ?? ''}`);
 }
 
-/** The first number with a dot in what a program says. */
+/** Extracts the first dotted version number from a program's output. */
 export function versionIn(said: string): string | undefined {
   return /\d+(?:\.\d+)+[-\w.]*/.exec(said)?.[0];
 }
 
 /**
- * The build under test: that of `bin`, else the one that is installed. Throws a `UserError` with the line
- * that installs what is missing. Undefined: the target names no programs.
+ * Returns the build under test, which is `bin` or else the installed one, or undefined if the target needs no programs.
+ * If a program is missing, throws a `UserError` with the command that installs it.
  */
 export async function chosenBuild(
   { name, needs = [] }: Target,
@@ -66,9 +66,12 @@ export async function chosenBuild(
   const [main] = needs;
   if (main === undefined) {
     if (bin === undefined) return undefined;
-    throw new UserError(`--bin: ${name} does not say which program it starts.`, 'Leave it out.');
+    throw new UserError(
+      `--bin cannot be used because ${name} does not declare the program that it starts.`,
+      'Omit --bin.',
+    );
   }
-  // What comes with a build of one's own lies beside it.
+  // The companion programs of a user's build are expected in the same directory.
   const beside = bin === undefined ? [] : [dirname(resolve(bin))];
   const found = needs.map((need) =>
     findProgram({ ...need, folders: [...beside, ...(need.folders ?? [])] }),
@@ -76,14 +79,11 @@ export async function chosenBuild(
   const missing = needs.filter((_, i) => found[i] === undefined && !(i === 0 && bin !== undefined));
   if (missing.length > 0)
     throw new UserError(
-      `${name} needs ${missing.map(({ program }) => program).join(', ')}, which this machine lacks.`,
-      `${installLine(missing)}${missing.includes(main) ? ', or name a build of your own: --bin PATH' : ''}`,
+      `${name} needs ${missing.map(({ program }) => program).join(', ')}, which is not installed.`,
+      `${installLine(missing)}${missing.includes(main) ? ', or select your own build with --bin PATH' : ''}`,
     );
   if (bin !== undefined && !isTool(bin))
-    throw new UserError(
-      `${bin} is no program that can be run.`,
-      `Give the path of ${main.program}.`,
-    );
+    throw new UserError(`${bin} is not an executable file.`, `Give the path of ${main.program}.`);
   return buildOf(resolve(bin ?? (found[0] as string)), main);
 }
 
@@ -125,16 +125,20 @@ export function installLine(
     else manual.push(need.program);
   }
   const system = packages.size > 0 ? [`${manager} install ${[...packages].join(' ')}`] : [];
-  const advice = manual.length > 0 ? `install ${manual.join(', ')} in a directory of the PATH` : '';
+  const advice =
+    manual.length > 0 ? `install ${manual.join(', ')} in a directory on your PATH` : '';
   return [[...system, ...conda].join(' && '), advice].filter(Boolean).join(', and ');
 }
 
-/** Where a package that is not Debian's is installed, all that it needs beside it. */
+/** Returns the installation prefix of a non-Debian package and its dependencies. */
 function folderOf(need: NeededProgram): string {
   return `/opt/${need.package}`;
 }
 
-/** The target with this build in the place of its own program; others are looked for beside it first. */
+/**
+ * Returns the target with this build in place of its main program. Other programs are looked up in the build's
+ * directory first.
+ */
 export function withBuild(target: Target, build: Build | undefined): Target {
   const [main] = target.needs ?? [];
   if (main === undefined || build === undefined) return target;
@@ -156,7 +160,7 @@ export function withBuild(target: Target, build: Build | undefined): Target {
   });
 }
 
-/** The target with what `change` makes of its program. */
+/** Returns the target with its program transformed by `change`. */
 export function withProgram(target: Target, change: (asked: Program) => Program): Target {
   const { program } = target;
   if (program === undefined) return target;

@@ -1,7 +1,10 @@
-/** Connections to servers that answer in time. */
+/** Helpers for connecting to a server with a deadline. */
 import { connect, type NetConnectOpts, type Socket } from 'node:net';
 
-/** Rejects if nobody answers, or with `tooLate()` if `signal` aborts first; later it ends nothing. */
+/**
+ * Opens a socket with Nagle's algorithm disabled. Rejects if the connection fails, or with `timeoutError()` if `signal`
+ * aborts first. The signal has no effect once the socket is connected.
+ */
 export function openSocket(
   address: NetConnectOpts,
   signal: AbortSignal,
@@ -27,7 +30,10 @@ export function openSocket(
   });
 }
 
-/** What `use` gives. Closes the connection if that fails or `signal` aborts first; later the signal ends nothing. */
+/**
+ * Runs `use`, such as a handshake, and returns its result. Closes the connection if `use` fails or `signal` aborts
+ * first. The signal has no effect afterwards.
+ */
 export async function closedIfLate<T>(
   connection: { close(): void },
   signal: AbortSignal,

@@ -1,4 +1,4 @@
-/** The programs of a node: for its first start and for every later one. */
+/** Builds the commands for a node's first start and for its restarts. */
 import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { NodeInfo, Target } from '../target.ts';
@@ -14,11 +14,11 @@ export function programsOf(
 ): Programs {
   if (target.program === undefined) {
     throw new UserError(
-      `the system ${target.name} has no program to start.`,
-      'Say where it runs, with --address, or add program() to the target.',
+      `the target ${target.name} does not define program().`,
+      'Use --address to test a running system, or add program() to the target.',
     );
   }
-  // Only the nodes of the start begin the cluster; one that comes later has others to learn from.
+  // Only initial members bootstrap the cluster. Later nodes join the existing one.
   const bootstrap = founders.includes(info.name);
   const first = target.program(info, { bootstrap, founders });
   const node = first.notAsRoot === true ? withoutRoot(info) : info;

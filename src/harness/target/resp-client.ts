@@ -1,12 +1,9 @@
-/**
- * Our own RESP connection: requests are answered in order, nothing is ever sent twice, and a
- * connection that is lost stays lost.
- */
+/** A minimal RESP client. Replies arrive in request order, and it never retries a request or reconnects. */
 import type { NetConnectOpts, Socket } from 'node:net';
 import { encodeRequest, ReplyParser, type Reply } from '../wire/resp.ts';
 import { openSocket } from './open-socket.ts';
 
-/** What is wrong with a reply; undefined: nothing. */
+/** Validates a reply. Returns an error if it is invalid. */
 type Judge = (reply: Reply) => Error | undefined;
 
 interface Waiting {
@@ -16,10 +13,10 @@ interface Waiting {
 }
 
 export class RespClient {
-  /** Resolves when the connection is gone. */
+  /** Resolves when the connection has closed. */
   readonly closed: Promise<void>;
   readonly #socket: Socket;
-  /** Strings in replies are a `Buffer`: targets of users read them as such. */
+  /** Bulk strings are returned as `Buffer`s, because users' targets rely on that. */
   readonly #parser = new ReplyParser(Buffer.concat);
   #waiting: Waiting[] = [];
   #why = 'closed';
@@ -37,15 +34,15 @@ export class RespClient {
     });
   }
 
-  /** Connects. Rejects if nobody answers or `signal` aborts first. */
+  /** Connects to a server. Rejects if the connection fails or `signal` aborts first. */
   static async open(address: NetConnectOpts, signal: AbortSignal): Promise<RespClient> {
     const tooLate = (): Error => new Error('connection timed out');
     return new RespClient(await openSocket(address, signal, tooLate));
   }
 
   /**
-   * Sends one request. Rejects when the connection is lost before its reply came. If `judge` finds the
-   * reply wrong, rejects with that error and closes: no later reply on this connection counts.
+   * Sends a request. Rejects if the connection is lost before the reply arrives. If `validate` returns an error,
+   * rejects with it and closes the connection, since later replies cannot be trusted.
    */
   request(args: readonly (string | Uint8Array)[], judge: Judge = () => undefined): Promise<Reply> {
     if (this.#socket.destroyed) return Promise.reject(new Error('connection lost'));
@@ -65,7 +62,7 @@ export class RespClient {
       for (;;) {
         const reply = this.#parser.next();
         if (reply === undefined) return;
-        // What nobody asked for (a push of RESP3) is nobody's answer.
+        // A RESP3 push message is not the reply to any request.
         if (reply.type !== 'push') this.#answer(reply);
       }
     } catch (error) {

@@ -15,12 +15,12 @@ const run = (program: Program): string => {
   return execFileSync(command, [...args], { encoding: 'utf8' });
 };
 
-test('a plain program stays as it is', () => {
+test('leaves a plain program unchanged', () => {
   const program = { command: 'etcd', args: ['--name', 'n1'] };
   expect(asOneCommand(program, { dataDir } as NodeInfo)).toEqual(program);
 });
 
-test('files are written and first steps taken once, in the folder of the node', () => {
+test("writes files and runs set-up commands once, in the node's directory", () => {
   writeFileSync(join(dataDir, 'half-made'), '');
   const program: Program = {
     command: 'sh',
@@ -33,13 +33,13 @@ test('files are written and first steps taken once, in the folder of the node', 
   expect(run(program)).toBe('my.conf\nsteps\nfirst\nagain\nagain\n');
 });
 
-test('a first step that fails keeps the program from starting, and is taken again', () => {
+test('does not start the program if a set-up command fails, and retries it next time', () => {
   const failing: Program = { command: 'echo', args: ['started'], before: [['false']] };
   expect(() => run(failing)).toThrow(/failed/);
   expect(run({ ...failing, before: [['true']] })).toBe('started\n');
 });
 
-test('dropping root needs no shell', () => {
+test('needs no shell to drop root', () => {
   const program = { command: 'etcd', args: ['--name', 'n1'] };
   const command = asOneCommand({ ...program, notAsRoot: true }, { dataDir } as NodeInfo);
   expect(command).toMatchObject({ ...program, unprivileged: { dataDir } });

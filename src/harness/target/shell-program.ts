@@ -1,12 +1,12 @@
 /**
- * A program with first steps as one command line: a shell that takes them where the node's folder is new and
- * then becomes the program. So every runtime starts it as it starts any other.
+ * Reduces a program with set-up commands to one command line: a shell that runs them if the node's directory is new and
+ * then execs the program. Every runtime can then start it like any other command.
  */
 import { shellWord } from '../../base/shell-word.ts';
 import type { NodeInfo, Program } from '../target.ts';
 import type { Command } from '../cluster/testbed/node-handle.ts';
 
-/** There once the first steps are taken. */
+/** This marker file exists once the set-up commands have succeeded. */
 const MADE = '.hermes-made';
 
 /** A program without `files`, `before` and `beside` needs no shell, which a container image may lack. */
@@ -16,7 +16,7 @@ export function asOneCommand(program: Program, { dataDir }: NodeInfo): Command {
   const plain = notAsRoot === true ? { ...rest, unprivileged: { dataDir, argv } } : rest;
   if ((files ?? before ?? beside) === undefined) return plain;
   const steps = [
-    // What a first step left that was killed in the midst of it.
+    // Remove whatever an interrupted set-up left behind.
     'rm -rf ./*',
     ...Object.entries(files ?? {}).map(
       ([name, text]) => `printf %s ${shellWord(text)} > ${shellWord(name)}`,

@@ -21,7 +21,7 @@ function db(mode = 'strict'): Target {
   };
 }
 
-test('mode, build and arguments come together, and later processes know them', () => {
+test('combines mode, build and arguments and records them for later processes', () => {
   const own = withSpec(db(), { kind: 'module', path: '/some-db.ts', name: 'some-db' });
   const chosen = { mode: 'loose', build: BUILD, args: ['--fast'] };
   const used = usedAs(own, chosen);
@@ -34,7 +34,7 @@ test('mode, build and arguments come together, and later processes know them', (
   expect(usedAs(own, {}).program?.({} as NodeInfo, start).args).toEqual(['strict']);
 });
 
-test('a flag takes the place of the variable that sets the same', () => {
+test('drops an environment variable that a flag overrides', () => {
   const used = usedAs(db(), { args: ['--log-level=3', '--kind', 'size'] });
   const program = used.program?.({} as NodeInfo, { bootstrap: true, founders: [] });
   expect(program?.env).toEqual({ LOG_LEVEL: '2' });

@@ -1,4 +1,4 @@
-/** A system of others as somebody chose to use it. */
+/** The user's choice of mode, build and arguments for an external system. */
 import type { Target } from '../target.ts';
 import { type Build, withBuild, withProgram } from './find-program.ts';
 import { type ModuleSpec, specOf, withSpec } from './target-spec.ts';
@@ -10,8 +10,8 @@ interface Chosen {
 }
 
 /**
- * The target in this way of use (absent: its first), with this build in the place of its own program, and with these
- * arguments after those that it gives it; later processes, too, make it so.
+ * Returns the target in the chosen mode, with the chosen build and extra arguments. The choices are recorded in its
+ * spec, so that later processes can reproduce them.
  */
 export function usedAs(target: Target, { mode, build, args }: Chosen): Target {
   const inMode = mode === undefined ? target : (target.inMode?.(mode) ?? target);
@@ -33,7 +33,10 @@ export function usedAs(target: Target, { mode, build, args }: Chosen): Target {
   return withSpec(used, spec.kind === 'module' ? { ...spec, ...chosen } : spec);
 }
 
-/** Without the variables that set what a flag sets, too: `ETCD_LOG_LEVEL`, `--log-level`. Programs may refuse both. */
+/**
+ * Removes the variables that a flag also sets, such as `ETCD_LOG_LEVEL` for `--log-level`, because some programs reject
+ * having both.
+ */
 function withoutFlags(
   env: Readonly<Record<string, string>>,
   system: string,

@@ -42,8 +42,8 @@ function read(pieces: readonly Buffer[], maxBytes?: number): { frames: Frame[]; 
 const shown = (list: readonly { kind: number; payload: Uint8Array }[]): Frame[] =>
   list.map((f) => ({ kind: f.kind, payload: Buffer.from(f.payload).toString('hex') }));
 
-describe('a stream of frames', () => {
-  test('is read the same however the network cuts it', () => {
+describe('a frame stream', () => {
+  test('is parsed the same for any chunking', () => {
     fc.assert(
       fc.property(frames, fc.array(fc.nat(200)), (list, cuts) => {
         const bytes = write(list);
@@ -54,7 +54,7 @@ describe('a stream of frames', () => {
     );
   });
 
-  test('is read the same byte by byte', () => {
+  test('is parsed the same one byte at a time', () => {
     const list = [
       { kind: 1, payload: Buffer.from('hello') },
       { kind: 16, payload: Buffer.alloc(0) },
@@ -64,7 +64,7 @@ describe('a stream of frames', () => {
     expect(read(pieces)).toEqual({ sound: true, frames: shown(list) });
   });
 
-  test('is found again by the format that the link proxy uses', () => {
+  test("has the same boundaries under the link proxy's format", () => {
     fc.assert(
       fc.property(frames, (list) => {
         const bytes = write(list);
@@ -79,8 +79,8 @@ describe('a stream of frames', () => {
   });
 });
 
-describe('garbage', () => {
-  test('is told from frames by its length, before the whole of it has come', () => {
+describe('malformed data', () => {
+  test('is detected from the length field before the frame is complete', () => {
     expect(read([Buffer.from('GET / HTTP/1.1\r\n')])).toEqual({ sound: false, frames: [] });
     expect(read([Buffer.alloc(HEADER_BYTES)])).toEqual({ sound: false, frames: [] });
     const tooLong = Buffer.alloc(HEADER_BYTES);
@@ -95,14 +95,14 @@ describe('garbage', () => {
     );
   });
 
-  test('behind good frames does not undo them', () => {
+  test('does not affect the valid frames before it', () => {
     const list = [{ kind: 17, payload: Buffer.from('x') }];
     const bytes = Buffer.concat([write(list), Buffer.alloc(9, 0xff)]);
     expect(read([bytes])).toEqual({ sound: false, frames: shown(list) });
   });
 });
 
-test('a reader that is stopped hands out nothing more', () => {
+test('emits no more frames after the reader is stopped', () => {
   let count = 0;
   const reader = new FrameReader(() => {
     count++;
@@ -117,7 +117,7 @@ test('a reader that is stopped hands out nothing more', () => {
   expect(count).toBe(1);
 });
 
-test('frames are named for reports', () => {
+test('names frames for reports', () => {
   const named = (kind: number): string =>
     FRAME_FORMAT.name(write([{ kind, payload: Buffer.alloc(0) }]), 0);
   expect([1, 2, 3, 4, 18].map(named)).toEqual(['HELLO', 'AUTH', 'PING', 'PONG', 'kind 18']);

@@ -1,31 +1,33 @@
 /**
- * Frames between replicas: `u32 length | u8 kind | payload`, little-endian, length counts kind and
- * payload. Kinds below 16 are link control (`link-control.ts`), from 16 on one protocol message
- * each. No sequence number and no MAC per frame: they would hide the faults that the link proxy
- * makes on purpose.
+ * Frames between replicas are `u32 length | u8 kind | payload`, little-endian, where the length covers the kind and the
+ * payload. Kinds below 16 are link control (`link-control.ts`), and the rest carry one protocol message each. Frames
+ * have no sequence number or MAC, because those would mask the faults that the link proxy injects.
  */
 import { readU32, type Writer, writeU32 } from '../../base/bytes.ts';
 import { joined } from '../../base/memory.ts';
 
 export const PROTOCOL_KIND = 16;
 
-/** Largest frame that is accepted, in bytes, kind and payload together. */
+/** The maximum length of a frame's kind and payload. */
 export const MAX_FRAME_BYTES = 16 * 1024 * 1024;
 
-/** Bytes before the payload: length and kind. */
+/** The size of the length and kind fields. */
 export const HEADER_BYTES = 5;
 
-/** Kinds of link control. */
+/** The kinds of link control frames. */
 export const LINK_KIND = { hello: 1, auth: 2, ping: 3, pong: 4 } as const;
 
-/** What the link proxy must know to find frames in a stream of bytes. */
+/** Describes a system's message framing, so that the link proxy can find messages in a byte stream. */
 export interface FrameFormat {
   readonly headerBytes: number;
-  /** Whole length of the frame that starts at `at`, header included; undefined: garbage. */
+  /**
+   * Returns the total length of the frame that starts at `at`, including its header, or undefined if the header is
+   * invalid.
+   */
   frameBytes(header: Uint8Array, at: number): number | undefined;
-  /** True: part of the protocol; false: link control, which message faults let pass. */
+  /** Returns true for a protocol message, and false for a link control frame, which message faults leave alone. */
   isProtocol(frame: Uint8Array, at: number): boolean;
-  /** For reports: `INV`, `ACK`, … */
+  /** Returns the frame's name for reports, such as `INV` or `ACK`. */
   name(frame: Uint8Array, at: number): string;
 }
 
@@ -33,7 +35,7 @@ const LINK_NAMES = new Map<number, string>(
   Object.entries(LINK_KIND).map(([name, kind]) => [kind, name.toUpperCase()]),
 );
 
-/** Our frames. The messages of a protocol are called by their kind. */
+/** The frame format of the built-in store. Protocol messages are named by their kind number. */
 export const FRAME_FORMAT: FrameFormat = {
   headerBytes: HEADER_BYTES,
   frameBytes,
@@ -44,23 +46,23 @@ export const FRAME_FORMAT: FrameFormat = {
   },
 };
 
-/** Starts a frame and returns where it starts; the payload is then written behind it. */
+/** Reserves a frame's header and returns its offset. The payload is written next. */
 export function beginFrame(w: Writer): number {
   return w.reserve(HEADER_BYTES);
 }
 
-/** Ends the frame begun at `start`: fills in length and kind. */
+/** Completes the frame at `start` by filling in its length and kind. */
 export function endFrame(w: Writer, start: number, kind: number): void {
   writeU32(w.buffer, start, w.length - start - 4);
   w.buffer[start + 4] = kind;
 }
 
-/** Called for each frame: the payload is `bytes[start … end)`, valid only during the call. */
+/** Called for each frame. The payload is `bytes[start … end)` and is valid only during the call. */
 export type OnFrame = (kind: number, bytes: Uint8Array, start: number, end: number) => void;
 
 /**
- * Cuts a stream of bytes into frames. An incomplete frame is kept until the rest arrives; the pieces of one frame are
- * joined only once.
+ * Splits a byte stream into frames. An incomplete frame is buffered until the rest arrives, and its pieces are
+ * concatenated only once.
  */
 export class FrameReader {
   readonly #onFrame: OnFrame;
@@ -75,19 +77,19 @@ export class FrameReader {
     this.#maxBytes = maxBytes;
   }
 
-  /** Passes on no more frames, not even those of the piece being read. */
+  /** Stops emitting frames, including any that remain in the current chunk. */
   stop(): void {
     this.#stopped = true;
     this.#pieces = [];
     this.#have = 0;
   }
 
-  /** Sets the maximum length of frames: it is lower before the other side has proved itself. */
+  /** Sets the maximum frame length, which is kept low until the peer has authenticated. */
   limit(maxBytes: number): void {
     this.#maxBytes = maxBytes;
   }
 
-  /** Takes the next piece of the stream. Returns false for invalid data: the stream cannot be read any further. */
+  /** Consumes the next chunk. Returns false on invalid data, after which the stream is unreadable. */
   push(piece: Uint8Array): boolean {
     if (this.#stopped) return true;
     this.#have += piece.length;

@@ -31,14 +31,14 @@ function payload<T>(
 }
 
 describe('link control', () => {
-  test('comes through', () => {
+  test('round-trips', () => {
     expect(payload(helloFrame(hello), readHello)).toEqual([hello]);
     expect(payload(authFrame(Buffer.alloc(32, 1)), readAuth)).toEqual([Buffer.alloc(32, 1)]);
     expect(payload(pingFrame(12345678901), readPing)).toEqual([12345678901]);
     expect(payload(pongFrame(0), readPing)).toEqual([0]);
   });
 
-  test('of the wrong shape is none', () => {
+  test('rejects malformed frames', () => {
     expect(payload(authFrame(Buffer.alloc(31)), readAuth)).toEqual([undefined]);
     expect(payload(helloFrame({ ...hello, nonce: Buffer.alloc(3) }), readHello)).toEqual([
       undefined,
@@ -47,11 +47,11 @@ describe('link control', () => {
       undefined,
     ]);
     const other = helloFrame(hello);
-    other[5] = 99; // another version
+    other[5] = 99; // This byte is the version.
     expect(payload(other, readHello)).toEqual([undefined]);
   });
 
-  test('of garbage never throws', () => {
+  test('never throws on random input', () => {
     fc.assert(
       fc.property(fc.uint8Array(), (garbage) => {
         const bytes = Buffer.from(garbage);
@@ -61,7 +61,7 @@ describe('link control', () => {
   });
 });
 
-test('a proof is good for one side of one link only', () => {
+test('binds a proof to one side of one link', () => {
   const other: Hello = { ...hello, from: { id: 1, inc: 1 } };
   const inputs = [
     proofInput('dialler', hello, other),

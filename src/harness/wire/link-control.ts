@@ -1,27 +1,27 @@
 /**
- * Link control: the messages between two replicas beside those of the protocol. HELLO names the sender, AUTH proves
- * that both know the cluster's secret, PING and PONG show that the link is alive.
+ * Encodes the link control messages between two replicas. HELLO identifies the sender, AUTH proves knowledge of the
+ * cluster's secret, and PING and PONG show that the link is alive.
  *
- * The dialling side speaks first: HELLO →, ← HELLO, AUTH →, ← AUTH. The proof is an HMAC over `proofInput`, computed by
- * the host, since this room does no cryptography.
+ * The connecting side speaks first: HELLO →, ← HELLO, AUTH →, ← AUTH. The proof is an HMAC over `proofInput`. The
+ * caller computes it, because this module does no cryptography.
  */
 import { Reader, Writer } from '../../base/bytes.ts';
 import type { NodeRef } from '../../base/operation.ts';
 import { beginFrame, endFrame, LINK_KIND } from './frames.ts';
 
 export interface Hello {
-  /** Only links within one cluster are made. */
+  /** The cluster identity. Links between different clusters are rejected. */
   readonly cluster: string;
   readonly from: NodeRef;
-  /** Fresh random bytes, so that no proof is valid for a second link. */
+  /** Fresh random bytes that prevent a proof from being replayed on another link. */
   readonly nonce: Uint8Array;
 }
 
-/** Bytes of a nonce and of a proof (SHA-256). */
+/** The sizes of a nonce and of a proof (SHA-256). */
 export const NONCE_BYTES = 16;
 export const PROOF_BYTES = 32;
 
-/** Version of link and frames; links between different ones are refused. */
+/** The version of the link protocol. Peers with a different version are rejected. */
 const LINK_VERSION = 1;
 const MAX_CLUSTER_CHARS = 128;
 
@@ -35,7 +35,7 @@ export function authFrame(proof: Uint8Array): Uint8Array {
   return frame(LINK_KIND.auth, (w) => w.bytes(proof));
 }
 
-/** `sent`: the sender's clock in µs, which the PONG carries back. */
+/** `sent` is the sender's time in microseconds, which the PONG echoes. */
 export function pingFrame(sent: number): Uint8Array {
   return frame(LINK_KIND.ping, (w) => w.uint(sent));
 }
@@ -44,7 +44,7 @@ export function pongFrame(sent: number): Uint8Array {
   return frame(LINK_KIND.pong, (w) => w.uint(sent));
 }
 
-/** Undefined: not a HELLO of this version. */
+/** Parses a HELLO. Returns undefined if it is malformed or has another version. */
 export function readHello(bytes: Uint8Array, start: number, end: number): Hello | undefined {
   const r = new Reader(bytes, start, end);
   const version = r.u8();
@@ -65,7 +65,7 @@ export function readAuth(bytes: Uint8Array, start: number, end: number): Uint8Ar
   return r.done() && proof.length === PROOF_BYTES ? proof : undefined;
 }
 
-/** The time that a PING or PONG carries, in µs. */
+/** Parses the timestamp of a PING or PONG, in microseconds. */
 export function readPing(bytes: Uint8Array, start: number, end: number): number | undefined {
   const r = new Reader(bytes, start, end);
   const sent = r.uint();
@@ -73,8 +73,8 @@ export function readPing(bytes: Uint8Array, start: number, end: number): number 
 }
 
 /**
- * The input for the proof of one side: both HELLOs with their nonces, and which side it is, so that a proof cannot be
- * sent back to the side that made it.
+ * Returns the input of one side's proof. It covers both HELLOs and the side, so that a proof cannot be reflected back
+ * to its sender.
  */
 export function proofInput(side: Side, dialler: Hello, acceptor: Hello): Uint8Array {
   const w = new Writer(256);

@@ -62,7 +62,7 @@ function read(pieces: readonly Buffer[]): Reply[] {
 }
 
 describe('replies', () => {
-  test('in RESP3 are read as they were written, however they are cut', () => {
+  test('round-trip in RESP3 for any chunking', () => {
     fc.assert(
       fc.property(fc.array(replies, { maxLength: 4 }), fc.array(fc.nat(100)), (list, cuts) => {
         const bytes = write(list, 3);
@@ -74,7 +74,7 @@ describe('replies', () => {
     );
   });
 
-  test('a string cut behind its length, after another reply, waits for no byte too many', () => {
+  test('do not wait for extra bytes when a string is split after its length', () => {
     const list: Reply[] = [
       { type: 'array', items: [] },
       { type: 'bulk', value: Buffer.from('ab') },
@@ -83,13 +83,13 @@ describe('replies', () => {
     expect(read([bytes.subarray(0, 8), bytes.subarray(8)])).toEqual(list);
   });
 
-  test('are read the same byte by byte', () => {
+  test('are parsed the same one byte at a time', () => {
     const list = [replyOf({ a: ['x', 1, null], b: 'long'.repeat(30) }), replyOf('end')];
     const pieces = Array.from(write(list, 3), (byte) => Buffer.from([byte]));
     expect(read(pieces)).toEqual(list);
   });
 
-  test('in RESP2 carry what RESP2 lacks as its nearest kin', () => {
+  test('map types that RESP2 lacks to the closest RESP2 type', () => {
     const list: Reply[] = [
       { type: 'null' },
       { type: 'boolean', value: true },
@@ -103,7 +103,7 @@ describe('replies', () => {
     expect(write(list.slice(0, 1), 3).toString()).toBe('_\r\n');
   });
 
-  test('of other servers are understood: verbatim text, blob errors, attributes, big numbers', () => {
+  test('may use verbatim strings, blob errors, attributes and big numbers', () => {
     const bytes = Buffer.from(
       '|1\r\n+k\r\n+v\r\n=6\r\ntxt:hi\r\n!5\r\nERR x\r\n(123456789012345678901\r\n',
     );
@@ -123,11 +123,11 @@ describe('replies', () => {
     ['a string longer than it says', '$1\r\nabc\r\n'],
     ['nested without end', '*1\r\n'.repeat(40)],
     ['an integer that is none', ':1x\r\n'],
-  ])('garbage is refused: %s', (_what, text) => {
+  ])('rejects malformed input: %s', (_what, text) => {
     expect(() => read([Buffer.from(text)])).toThrow(RespError);
   });
 
-  test('garbage never breaks the parser otherwise', () => {
+  test('throws only RespError on random input', () => {
     fc.assert(
       fc.property(fc.array(fc.uint8Array()), (pieces) => {
         try {
@@ -143,7 +143,7 @@ describe('replies', () => {
 const bytes = (text: string): Buffer => Buffer.from(text);
 const key = 'k\u00ff';
 
-describe('commands of a client', () => {
+describe('client commands', () => {
   const spoken: [StringCommand, string][] = [
     [{ f: 'get', key }, 'GET K'],
     [{ f: 'set', key, value: bytes('v') }, 'SET K v'],
@@ -161,7 +161,7 @@ describe('commands of a client', () => {
     expect(said.join(' ').replace(key, 'K')).toBe(words);
   });
 
-  test('requests are arrays of strings, keys byte for byte', () => {
+  test('encodes requests as arrays of strings and keeps keys byte for byte', () => {
     expect(latin1Text(encodeRequest(argsOf({ f: 'get', key })))).toBe(
       '*2\r\n$3\r\nGET\r\n$2\r\nk\u00ff\r\n',
     );
@@ -192,11 +192,11 @@ describe('commands of a client', () => {
     ],
   ];
 
-  test.each(heard)('%o, answered %o, is %o', (command, reply, result) => {
+  test.each(heard)('maps %o with the reply %o to %o', (command, reply, result) => {
     expect(resultOf(command, reply)).toEqual(result);
   });
 
-  test('a reply of the wrong kind is refused, never guessed at', () => {
+  test('rejects a reply of the wrong type instead of guessing', () => {
     expect(() => resultOf({ f: 'set', key, value: bytes('v') }, replyOf(1))).toThrow(RespError);
     expect(() => resultOf({ f: 'get', key }, replyOf(1))).toThrow(RespError);
     expect(() => resultOf({ f: 'delete', key }, replyOf('x'))).toThrow(RespError);

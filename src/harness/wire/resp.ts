@@ -1,18 +1,18 @@
 /**
- * RESP on the client's side: the types of replies (RESP2 and RESP3), a parser for replies, and the encoding of
- * requests. The server's side is in `resp-request.ts` and `resp-write.ts`.
+ * The client side of RESP2 and RESP3: reply types, a reply parser and a request encoder. The server side is in
+ * `resp-request.ts` and `resp-write.ts`.
  */
 
 import { utf8Bytes, utf8Text } from '../../base/encodings.ts';
 import { joined } from '../../base/memory.ts';
 
-/** Versions of the protocol: 2 until the client says `HELLO 3`. */
+/** The protocol version, which is 2 until the client sends `HELLO 3`. */
 export type RespVersion = 2 | 3;
 
-/** A reply in either version. A type that RESP2 lacks is sent as the nearest one, and read as that. */
+/** A RESP2 or RESP3 reply. In RESP2, a type that the protocol lacks arrives as the closest type that it has. */
 export type Reply =
   | { readonly type: 'simple'; readonly text: string }
-  /** `code` is the first word of the line: what decides the outcome. */
+  /** An error reply. `code` is the first word of the line, which determines the outcome. */
   | { readonly type: 'error'; readonly code: string; readonly message: string }
   | { readonly type: 'integer'; readonly value: bigint }
   | { readonly type: 'bulk'; readonly value: Uint8Array }
@@ -24,14 +24,13 @@ export type Reply =
 
 export const OK: Reply = { type: 'simple', text: 'OK' };
 
-/** The stream is not RESP, or exceeds a limit: it cannot be read any further. */
+/** Thrown if the stream is not valid RESP or exceeds a limit. The stream is unreadable afterwards. */
 export class RespError extends Error {
   override name = 'RespError';
 }
 
-/** Largest string in a request or a reply, in bytes: two of them fit into a frame between replicas. */
+/** The maximum size of a string in a request or reply. Two of them fit in one frame between replicas. */
 export const MAX_BULK_BYTES = 7 * 1024 * 1024;
-/** Longest line in a reply, in bytes. */
 const MAX_LINE_BYTES = 64 * 1024;
 const MAX_REPLY_ITEMS = 1024 * 1024;
 const MAX_DEPTH = 16;
@@ -51,17 +50,17 @@ export function encodeRequest(args: readonly (string | Uint8Array)[]): Uint8Arra
 
 const CRLF = utf8Bytes('\r\n');
 
-/** Reads replies from a stream. Attributes of RESP3 are skipped. */
+/** Parses replies from a stream, skipping RESP3 attributes. */
 export class ReplyParser {
   #buffer: Uint8Array = new Uint8Array();
   #at = 0;
   #pieces: Uint8Array[] = [];
   #have = 0;
-  /** Number of bytes from `#at` on that are needed before another try can succeed. */
+  /** The number of bytes from `#at` that are needed before parsing can succeed. */
   #want = 1;
   readonly #join: (parts: readonly Uint8Array[]) => Uint8Array;
 
-  /** `join` joins arrays of bytes into one. Strings in replies are views of what it returns. */
+  /** `join` concatenates byte arrays. Strings in replies are views of its result. */
   constructor(join = joined) {
     this.#join = join;
   }
@@ -71,7 +70,7 @@ export class ReplyParser {
     this.#have += piece.length;
   }
 
-  /** The next complete reply; undefined: more bytes are needed. Throws a `RespError`. */
+  /** Returns the next complete reply, or undefined if more bytes are needed. Throws `RespError` on invalid data. */
   next(): Reply | undefined {
     if (this.#pieces.length > 0) {
       const rest = this.#buffer.length - this.#at;
@@ -92,7 +91,7 @@ export class ReplyParser {
   }
 
   #value(depth: number): Reply | undefined {
-    if (depth > MAX_DEPTH) throw new RespError('a reply nested too deeply');
+    if (depth > MAX_DEPTH) throw new RespError('the reply is nested too deeply');
     const type = this.#buffer[this.#at];
     if (type === undefined) return undefined;
     const line = this.#line();
@@ -128,18 +127,19 @@ export class ReplyParser {
       case '|':
         return this.#map(line, depth) === undefined ? undefined : this.#value(depth + 1);
       default:
-        throw new RespError(`no reply begins with byte ${type}`);
+        throw new RespError(`invalid reply type byte ${type}`);
     }
   }
 
-  /** The line after the type byte, without its end; undefined: it has not arrived in full. */
+  /** Returns the line after the type byte without its CRLF, or undefined if it is incomplete. */
   #line(): string | undefined {
     const end = this.#buffer.indexOf(LF, this.#at + 1);
     if (end < 0) {
-      if (this.#buffer.length - this.#at > MAX_LINE_BYTES) throw new RespError('a line too long');
+      if (this.#buffer.length - this.#at > MAX_LINE_BYTES)
+        throw new RespError('a line is too long');
       return undefined;
     }
-    if (this.#buffer[end - 1] !== CR) throw new RespError('a line that does not end in CR LF');
+    if (this.#buffer[end - 1] !== CR) throw new RespError('a line does not end in CRLF');
     const line = utf8Text(this.#buffer.subarray(this.#at + 1, end - 1));
     this.#at = end + 1;
     return line;
@@ -149,11 +149,11 @@ export class ReplyParser {
     const length = countOf(line, MAX_BULK_BYTES * 2);
     const end = this.#at + length;
     if (this.#buffer.length < end + 2) {
-      this.#want = end + 2; // counted from the buffer's begin; `next` corrects it
+      this.#want = end + 2; // This is relative to the start of the buffer, and `next` adjusts it.
       return undefined;
     }
     if (this.#buffer[end] !== CR || this.#buffer[end + 1] !== LF)
-      throw new RespError('a string that does not end in CR LF');
+      throw new RespError('a string does not end in CRLF');
     const bytes = this.#buffer.subarray(this.#at, end);
     this.#at = end + 2;
     return bytes;
@@ -170,7 +170,7 @@ export class ReplyParser {
     return bytes && errorOf(utf8Text(bytes));
   }
 
-  /** `=15\r\ntxt:Some string\r\n`: the first four bytes, which name its format, are removed. */
+  /** Parses a verbatim string and strips its four-byte format prefix, such as `txt:`. */
   #verbatim(line: string): Reply | undefined {
     const bytes = this.#bytes(line);
     return bytes && { type: 'bulk', value: bytes.subarray(4) };
@@ -199,7 +199,7 @@ export class ReplyParser {
   }
 }
 
-/** The reply to which this line belongs: its first word is the code. */
+/** Parses an error line, whose first word is the code. */
 export function errorOf(line: string): Reply {
   const space = line.indexOf(' ');
   return space < 0
@@ -209,12 +209,12 @@ export function errorOf(line: string): Reply {
 
 function countOf(line: string, most: number): number {
   const count = /^\d{1,9}$/.test(line) ? Number(line) : Number.NaN;
-  if (!(count <= most)) throw new RespError(`not a length that is accepted: ${line.slice(0, 32)}`);
+  if (!(count <= most)) throw new RespError(`invalid length: ${line.slice(0, 32)}`);
   return count;
 }
 
 function bigintOf(line: string): bigint {
-  if (!/^[+-]?\d{1,64}$/.test(line)) throw new RespError(`not an integer: ${line.slice(0, 32)}`);
+  if (!/^[+-]?\d{1,64}$/.test(line)) throw new RespError(`invalid integer: ${line.slice(0, 32)}`);
   return BigInt(line.startsWith('+') ? line.slice(1) : line);
 }
 

@@ -13,8 +13,8 @@ function pair(handler: Handler): { caller: Rpc; callee: Rpc; toCallee: PassThrou
   };
 }
 
-describe('calls over JSON lines', () => {
-  test('answers find their questions, whatever the order', async () => {
+describe('JSON-lines RPC', () => {
+  test('matches responses to requests in any order', async () => {
     const { caller } = pair(async (op, args) => {
       await new Promise((resolve) => setTimeout(resolve, (args as { ms: number }).ms));
       return op;
@@ -24,7 +24,7 @@ describe('calls over JSON lines', () => {
     expect(await Promise.all(answers)).toEqual(['slow', 'quick']);
   });
 
-  test('an error keeps its message; a UserError stays one, with its hint', async () => {
+  test("preserves an error's message, and a UserError's type and hint", async () => {
     const { caller } = pair((op) => {
       throw op === 'user' ? new UserError('taken', 'take another') : new TypeError('broken');
     });
@@ -37,7 +37,7 @@ describe('calls over JSON lines', () => {
     await expect(caller.call('ours', {})).rejects.not.toBeInstanceOf(UserError);
   });
 
-  test('events come in order', async () => {
+  test('delivers events in order', async () => {
     const { caller, callee } = pair(() => 'done');
     const events: unknown[] = [];
     caller.onEvent = (event) => events.push(event);
@@ -47,7 +47,7 @@ describe('calls over JSON lines', () => {
     expect(events).toEqual([{ n: 1 }, { n: 2 }]);
   });
 
-  test('lines may come in pieces', async () => {
+  test('reassembles lines that arrive in fragments', async () => {
     const ops: string[] = [];
     const { toCallee, callee } = pair((op) => void ops.push(op));
     for (const piece of ['{"id":1,"o', 'p":"a"}\n{"id":2,"op":"b"}', '\n']) toCallee.write(piece);
@@ -56,7 +56,7 @@ describe('calls over JSON lines', () => {
     expect(ops).toEqual(['a', 'b']);
   });
 
-  test('when the stream ends, open calls are rejected, and later ones too', async () => {
+  test('rejects pending and later calls when the stream ends', async () => {
     const { caller, callee } = pair(() => new Promise(() => {}));
     const open = caller.call('never', {});
     callee.close();
@@ -66,7 +66,7 @@ describe('calls over JSON lines', () => {
   });
 
   test.each(['nonsense\n', '7\n', '{"op":"a"}\n', 'null\n', 'x'.repeat(5_000_000)])(
-    'garbage ends the connection (%#)',
+    'closes the connection on malformed input (%#)',
     async (garbage) => {
       const { toCallee, callee } = pair(() => expect.fail('was called'));
       toCallee.write(garbage);
@@ -74,7 +74,7 @@ describe('calls over JSON lines', () => {
     },
   );
 
-  test('an answer to no question is nobody’s', async () => {
+  test('ignores a response with an unknown id', async () => {
     const { toCallee, callee, caller } = pair(() => 1);
     toCallee.write('{"id":77,"result":5}\n');
     expect(await caller.call('one', {})).toBe(1);

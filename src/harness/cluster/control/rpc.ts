@@ -1,6 +1,6 @@
 /**
- * Calls over a stream of JSON lines: the control socket of a holder, and the pipe between a holder
- * and its testbed. Either side may call; an answer has the id of its call.
+ * RPC over a stream of JSON lines, used on a supervisor's control socket and on the pipe to its testbed. Either side
+ * may make calls. A response carries the id of its request.
  *
  *     {"id":1,"op":"inject","args":{…}}   {"id":1,"result":{…}}   {"id":1,"error":{"message":"…"}}
  *     {"event":{…}}
@@ -8,7 +8,7 @@
 import type { Readable, Writable } from 'node:stream';
 import { UserError } from '../../../base/user-error.ts';
 
-/** A longer line ends the connection. */
+/** A longer line closes the connection. */
 const MAX_LINE_BYTES = 4 * 1024 * 1024;
 
 interface Call {
@@ -16,21 +16,21 @@ interface Call {
   readonly result: unknown;
 }
 
-/** The functions that answer calls. */
+/** The functions that implement each call. */
 export type Answers<C extends Record<keyof C, Call>> = {
   readonly [K in keyof C]: (args: C[K]['args']) => C[K]['result'] | Promise<C[K]['result']>;
 };
 
-/** Answers a call. If it throws, the other side gets the message, and a `UserError` stays one. */
+/** Handles a call. If it throws, the caller receives the error's message, and a `UserError` keeps its type. */
 export type Handler = (op: string, args: unknown) => unknown;
 
-/** `who` names this side to a caller that asks for something else. */
+/** Builds a handler from a table of methods. `serverName` appears in the error for an unknown call. */
 export function handlerOf<C extends Record<keyof C, Call>>(
   who: string,
   answers: Answers<C>,
 ): Handler {
   return (op, args) => {
-    if (!Object.hasOwn(answers, op)) throw new Error(`${who} knows no "${op}"`);
+    if (!Object.hasOwn(answers, op)) throw new Error(`${who} does not support the call "${op}"`);
     const answer = answers[op as keyof C] as (args: unknown) => unknown;
     return answer(args ?? {});
   };
@@ -38,22 +38,22 @@ export function handlerOf<C extends Record<keyof C, Call>>(
 
 type Functions = Readonly<Record<string, (...args: unknown[]) => unknown>>;
 
-/** Answers calls by the functions of an object. The other side has them by `remote`. */
+/** Builds a handler that dispatches calls to an object's methods. The other side calls them through `createRemote`. */
 export function answerBy(object: object): Handler {
   return (op, args) => {
     const act = (object as Functions)[op];
-    if (act === undefined) throw new Error(`there is no "${op}"`);
+    if (act === undefined) throw new Error(`unknown call "${op}"`);
     return act.apply(object, args as unknown[]);
   };
 }
 
-/** Gives functions that call the one of their name on the other side, with the same arguments. */
+/** Returns a factory of stubs, each of which forwards its arguments to the remote method of the same name. */
 export function remote<T>(rpc: () => Rpc): <K extends keyof T & string>(name: K) => T[K] {
   return <K extends keyof T & string>(name: K) =>
     ((...args: unknown[]) => rpc().call(name, args)) as T[K];
 }
 
-/** The connection ended, or the other side sent something that is no message. */
+/** Thrown when the connection has closed or the peer sent a malformed message. */
 export class RpcClosed extends Error {
   constructor(why: string) {
     super(why);
@@ -70,12 +70,12 @@ interface Message {
   readonly event?: unknown;
 }
 
-/** `C`: the calls that the other side answers. */
+/** One end of an RPC connection. `C` describes the calls that the peer implements. */
 export class Rpc<C extends Record<keyof C, Call> = Record<string, Call>> {
   readonly #end = Promise.withResolvers<void>();
-  /** Resolves when the stream has ended, for whatever reason. */
+  /** Resolves when the stream has closed, for any reason. */
   readonly closed = this.#end.promise;
-  /** Called with each event of the other side. */
+  /** Called for each event from the peer. */
   onEvent: (event: unknown) => void = () => {};
   readonly #input: Readable;
   readonly #output: Writable;
@@ -92,12 +92,12 @@ export class Rpc<C extends Record<keyof C, Call> = Record<string, Call>> {
     input.setEncoding('utf8');
     input.on('data', (text: string) => this.#read(text));
     for (const event of ['end', 'close', 'error']) {
-      input.on(event, () => this.close('the connection ended'));
+      input.on(event, () => this.close('the connection closed'));
     }
-    output.on('error', () => this.close('the connection broke'));
+    output.on('error', () => this.close('the connection failed'));
   }
 
-  /** Asks the other side. Rejects with its error, or with `RpcClosed`. */
+  /** Calls the peer. Rejects with the peer's error, or with `RpcClosed`. */
   call<K extends keyof C>(op: K, args: C[K]['args']): Promise<C[K]['result']> {
     if (this.#why !== undefined) return Promise.reject(new RpcClosed(this.#why));
     const id = this.#next++;
@@ -111,7 +111,7 @@ export class Rpc<C extends Record<keyof C, Call> = Record<string, Call>> {
     if (this.#why === undefined) this.#send({ event });
   }
 
-  /** Ends the connection; open calls are rejected. */
+  /** Closes the connection and rejects all pending calls. */
   close(why = 'closed'): void {
     if (this.#why !== undefined) return;
     this.#why = why;
@@ -130,18 +130,18 @@ export class Rpc<C extends Record<keyof C, Call> = Record<string, Call>> {
     const lines = (this.#rest + text).split('\n');
     this.#rest = lines.pop() ?? '';
     for (const line of lines) if (this.#why === undefined) this.#line(line);
-    if (this.#rest.length > MAX_LINE_BYTES) this.close('a line without end');
+    if (this.#rest.length > MAX_LINE_BYTES) this.close('a line exceeds the size limit');
   }
 
   #line(line: string): void {
     const message = parse(line);
     if (message === undefined) {
-      this.#send({ error: { message: 'not a line of JSON' } });
-      this.close('not a line of JSON');
+      this.#send({ error: { message: 'invalid JSON line' } });
+      this.close('invalid JSON line');
     } else if (message.event !== undefined) this.onEvent(message.event);
     else if (typeof message.id !== 'number') {
-      this.#send({ error: { message: 'a call needs an id' } });
-      this.close('a line that is neither a call nor an answer');
+      this.#send({ error: { message: 'the message has no id' } });
+      this.close('the message is neither a request nor a response');
     } else if (typeof message.op === 'string')
       void this.#answer(message.id, message.op, message.args);
     else this.#settle(message.id, message);
@@ -149,7 +149,7 @@ export class Rpc<C extends Record<keyof C, Call> = Record<string, Call>> {
 
   async #answer(id: number, op: string, args: unknown): Promise<void> {
     try {
-      if (this.#handler === undefined) throw new Error('this side answers nothing');
+      if (this.#handler === undefined) throw new Error('this endpoint does not accept calls');
       const result = (await this.#handler(op, args)) ?? null;
       if (this.#why === undefined) this.#send({ id, result });
     } catch (thrown) {

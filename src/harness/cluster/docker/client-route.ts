@@ -1,6 +1,7 @@
 /**
- * How clients reach the nodes of an internal Docker network. No port is published: a remote engine would have to offer
- * it to the whole network, and old engines let neighbouring machines reach even a port on loopback.
+ * Routes clients to the nodes of an internal Docker network. No ports are published, because a remote engine would have
+ * to expose them to its whole network, and old engines let neighbouring machines reach even ports published on
+ * loopback.
  */
 import type { Socket } from 'node:net';
 import { tool } from '../netns/tool.ts';
@@ -8,21 +9,22 @@ import { forward } from '../proxy/forward.ts';
 import type { Address } from '../testbed/network.ts';
 
 export interface ClientRoute {
-  /** Joins a client's connection to an address in the cluster's network. */
+  /** Forwards a client's connection to an address in the cluster's network. */
   forward(client: Socket, to: Address): void;
   close(): void;
 }
 
 /**
- * Returns a direct route if this machine has the network's bridge. It has none if the engine is remote, rootless or in
- * a virtual machine. The bridge is found by the network's id, because another engine may use the same subnet.
+ * Returns a direct route if the network's bridge is on this machine, which is not the case if the engine is remote,
+ * rootless or in a virtual machine. The bridge is looked up by network id, because another engine may use the same
+ * subnet.
  */
 export async function directRoute(id: string, gateway: string): Promise<ClientRoute | undefined> {
   const show = ['ip', '-4', '-o', 'addr', 'show', 'dev', `br-${id.slice(0, 12)}`];
   const addresses = await tool(show).catch(() => '');
   if (!addresses.includes(` ${gateway}/`)) return undefined;
   return {
-    // Binding to the bridge's address fails once the bridge is gone, so nothing leaves by the default route.
+    // Binding to the bridge's address fails once the bridge is gone, so no traffic leaks through the default route.
     forward: (client, to) => forward(client, [{ ...to, localAddress: gateway, noDelay: true }]),
     close: () => {},
   };

@@ -18,7 +18,7 @@ const FILE = fileURLToPath(new URL('../../../../docker/compose.yaml', import.met
 const trouble = await noDocker();
 const why = trouble === undefined ? '' : ` (skipped: ${trouble})`;
 
-/** The part of the file that is read here; another key in it is an error. */
+/** The keys of a compose service that this test understands. Any other key is an error. */
 interface Service {
   readonly image: string;
   readonly entrypoint: readonly string[];
@@ -45,7 +45,7 @@ const { services, networks, volumes, secrets } = parse(readFileSync(FILE, 'utf8'
   readonly secrets: Readonly<Record<string, { readonly file: string }>>;
 };
 
-test('the file says nothing that this test does not start, and nothing mighty', () => {
+test('the compose file uses only keys that this test covers, and no privileged options', () => {
   for (const service of Object.values(services)) {
     const { image, entrypoint, command, networks: nets, ports, ...rest } = service;
     const { volumes: data, secrets: own, tmpfs, restart, ...rights } = rest;
@@ -94,7 +94,7 @@ describe.skipIf(trouble !== undefined)(`the compose file${why}`, () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  /** What compose makes of a service, with another name and another port on this machine. */
+  /** Returns the `docker` flags equivalent to a compose service, with a different name and host port. */
   function flagsOf(node: string, service: Service, port: number, tag: string): string[] {
     const [, inside] = /^127\.0\.0\.1:\d+:(\d+)$/.exec(service.ports[0] ?? '') ?? [];
     const [volume, target] = (service.volumes[0] ?? '').split(':');
@@ -120,7 +120,7 @@ describe.skipIf(trouble !== undefined)(`the compose file${why}`, () => {
     ];
   }
 
-  /** What a node answers, as text; undefined: nothing yet. */
+  /** Sends a command to a node and returns the reply as text, or undefined if the node is not up yet. */
   async function ask(at: number, ...words: string[]): Promise<string | undefined> {
     const signal = AbortSignal.timeout(1_000);
     try {
@@ -152,12 +152,12 @@ describe.skipIf(trouble !== undefined)(`the compose file${why}`, () => {
     expect(last).toBe(said);
   }
 
-  test('starts three replicas that are one cluster', async () => {
+  test('starts three replicas that form one cluster', async () => {
     await becomes('OK', 0, 'SET', 'greeting', 'hello');
     await becomes('hello', 2, 'GET', 'greeting');
   });
 
-  test('one that is started again with the same flags comes back', async () => {
+  test('rejoins a replica that is restarted with the same flags', async () => {
     await engine.call(['kill', `${name}-n2`]);
     await engine.call(['start', `${name}-n2`]);
     await becomes('hello', 1, 'GET', 'greeting');
@@ -166,7 +166,7 @@ describe.skipIf(trouble !== undefined)(`the compose file${why}`, () => {
 
 const composed = trouble === undefined && (await hasCompose());
 test.skipIf(!composed)(
-  `docker compose takes the file${composed ? '' : ' (skipped: it is not installed)'}`,
+  `docker compose accepts the file${composed ? '' : ' (skipped: it is not installed)'}`,
   async () => {
     const engine = await engineOf(undefined);
     await expect(engine.call(['compose', '--file', FILE, 'config', '--quiet'])).resolves.toBe('');

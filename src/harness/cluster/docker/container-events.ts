@@ -1,4 +1,4 @@
-/** The events of one cluster's containers, from a `docker events` that runs as long as the cluster. */
+/** Streams the events of a cluster's containers from a `docker events` process that runs as long as the cluster. */
 import type { ChildProcess, SpawnOptions } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
@@ -15,12 +15,12 @@ interface Waiting {
 }
 
 export class ContainerEvents {
-  /** Called with each event and the name of its container. */
+  /** Called with each event's action and container name. */
   onEvent: (action: string, container: string) => void = () => {};
   readonly #client: ChildProcess;
   readonly #waiting = new Set<Waiting>();
 
-  /** `id`: of the cluster (`LABEL.id`). */
+  /** @param id The cluster's id, as stored in `LABEL.id`. */
   constructor(engine: Engine, id: string, onGroup: OnGroup) {
     // `--since` makes the engine report past events first, so that none is missed while the client connects.
     const command = engine.argv([
@@ -34,7 +34,7 @@ export class ContainerEvents {
     lines.on('line', (line) => this.#hear(line));
   }
 
-  /** Resolves at the next event of this kind for this container. */
+  /** Resolves on the next event with this action for this container. */
   next(action: Action, container: string): Promise<void> {
     return new Promise((done) => void this.#waiting.add({ action, container, done }));
   }

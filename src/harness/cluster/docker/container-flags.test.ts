@@ -10,7 +10,7 @@ const SPEC = {
   role: 'hub',
 } as const;
 
-test('the hub may change its own network, and nothing else', () => {
+test('grants the hub NET_ADMIN and no other capability', () => {
   const line = createFlags(SPEC).join(' ');
   expect(line).toContain('--cap-drop ALL --user 0:0 --cap-add NET_ADMIN');
   expect(line.match(/--cap-add/g)).toHaveLength(1);
@@ -19,7 +19,7 @@ test('the hub may change its own network, and nothing else', () => {
   expect(line.endsWith(' hermes:x')).toBe(true);
 });
 
-test('limits and data are flags only where they were asked for', () => {
+test('adds limit and volume flags only when requested', () => {
   expect(createFlags(SPEC).join(' ')).not.toMatch(/--cpus|--memory|--publish|--mount/);
   const full = createFlags({
     ...SPEC,
@@ -27,12 +27,12 @@ test('limits and data are flags only where they were asked for', () => {
     cpus: 0.5,
     memory: '256m',
   });
-  // Memory is not to be had by swapping.
+  // The swap limit must prevent a container from exceeding its memory limit.
   expect(full.join(' ')).toContain('--cpus 0.5 --memory 256m --memory-swap 256m');
   expect(full.join(' ')).toContain('src=hermes-a-n1,dst=/data,"volume-label=hermes.cluster=a"');
 });
 
-test("another system's program has no right at all, and its node's network and data", () => {
+test("runs an external system without capabilities, sharing its node's network and data", () => {
   const spec = { ...SPEC, name: 'p', beside: 'hermes-a-n1', cpus: 0.5, memory: undefined };
   const line = besideFlags({ ...spec, env: { A: 'b c' } }, ['etcd', '--name', 'n1']);
   expect(line.join(' ')).toContain('--network container:hermes-a-n1 --volumes-from hermes-a-n1');

@@ -1,8 +1,8 @@
 /**
- * Flags of `docker create` for the containers of a cluster: the fewest capabilities that each needs, a read-only root
- * file system, limits and labels.
+ * Builds the `docker create` flags for a cluster's containers: minimal capabilities, a read-only root file system,
+ * resource limits and labels.
  *
- * A node's container starts as root, because engines grant `NET_ADMIN`, which packet faults need, to root alone.
+ * A node's container starts as root, because packet faults need `NET_ADMIN` and engines grant it only to root.
  */
 import { INSIDE } from './inside-paths.ts';
 import { labelFlags } from './labels.ts';
@@ -14,22 +14,22 @@ export interface ContainerSpec {
   readonly image: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly role: keyof typeof ROLES;
-  /** Name of the volume with its data, which stays when the container ends. */
+  /** The name of the data volume, which outlives the container. */
   readonly volume?: string;
   readonly cpus?: number | undefined;
   readonly memory?: string | undefined;
 }
 
-/** Enough for a replica's threads and every program that a fault starts; a fork bomb ends here. */
+/** The limit is enough for a replica's threads and the commands that faults run, but stops a fork bomb. */
 const MAX_PROCESSES = 256;
 
 const LOGGED = ['--log-driver', 'local', '--log-opt', 'max-size=4m', '--log-opt', 'max-file=2'];
 const NETWORK_ADMIN = ['--user', '0:0', '--cap-add', 'NET_ADMIN', ...LOGGED];
 const ROLES = {
-  /** A replica uses the further capabilities to become `nobody`, and thereby loses all of them. */
+  /** A replica needs the additional capabilities to switch to `nobody`, which drops all of them. */
   node: [...NETWORK_ADMIN, ...['CHOWN', 'SETGID', 'SETUID'].flatMap((name) => ['--cap-add', name])],
   hub: NETWORK_ADMIN,
-  /** Its output is the clients' traffic, which does not belong in a log. */
+  /** The tunnel's output is client traffic, so it is not logged. */
   tunnel: ['--user', '65534:65534', '--log-driver', 'none'],
 } as const;
 
@@ -52,12 +52,12 @@ export interface BesideSpec extends Pick<
   ContainerSpec,
   'name' | 'image' | 'labels' | 'cpus' | 'memory'
 > {
-  /** The container whose network and data it shares. */
+  /** The container whose network and volumes are shared. */
   readonly beside: string;
   readonly env?: Readonly<Record<string, string>>;
 }
 
-/** Flags of the container in which another system's program runs, as `nobody` and without any special right. */
+/** Builds the flags of the sidecar container that runs an external system, as `nobody` and without capabilities. */
 export function besideFlags(
   spec: BesideSpec,
   [program = '', ...args]: readonly string[],

@@ -1,17 +1,14 @@
-/** The configuration of a testbed in containers, made by the process that opens the cluster. JSON-able. */
+/** The JSON-serializable configuration of a Docker testbed, created by the process that starts the cluster. */
 import type { EngineAddress } from './engine.ts';
 
 export interface DockerConfig {
   readonly engine: EngineAddress;
-  /** Tag of the image of all containers. */
+  /** The tag of the hermes image. */
   readonly image: string;
-  /**
-   * Tag of the image for another system's programs, which run in containers beside those; absent: our replicas run in
-   * them.
-   */
+  /** The image tag of an external system, which runs in sidecar containers. It is omitted for the built-in store. */
   readonly system?: string;
-  /** Cores of each node; absent: all. */
+  /** The CPU limit of each node, if any. */
   readonly cpus?: number;
-  /** Memory of each node, as docker writes it (`256m`); absent: all. */
+  /** The memory limit of each node, if any, in Docker's notation (`256m`). */
   readonly memory?: string;
 }

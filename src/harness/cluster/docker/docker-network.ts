@@ -1,10 +1,10 @@
 /**
- * What a cluster has on a container engine: a network of its own, a container with a fixed address for each node, and
- * the hub. The hub is a container with the link proxies; it has a further address for each node. Another system's
- * program has a container of its own, which shares network and data of the node's container. Everything carries the
- * cluster's labels, by which it is removed.
+ * Manages a cluster's resources on a Docker engine: a network, one container with a fixed address per node, and the
+ * hub. The hub is the container that runs the link proxies, and it has one extra address per node. An external system
+ * runs in sidecar containers that share the network and data of the node containers. Every resource carries the
+ * cluster's labels, which are used to remove it.
  *
- * The network is internal, so the engine routes nothing into or out of it. Clients enter by a `ClientRoute`.
+ * The network is internal, so the engine routes no traffic into or out of it. Clients connect through a `ClientRoute`.
  */
 import { randomBytes, randomInt } from 'node:crypto';
 import type { ChildProcess } from 'node:child_process';
@@ -35,9 +35,9 @@ import { Tunnel } from './tunnel.ts';
 export interface NetworkOptions {
   readonly config: DockerConfig;
   readonly engine: Engine;
-  /** Labels of everything that is made. `LABEL.id` is new each time that a cluster is opened. */
+  /** The labels for every resource. `LABEL.id` is unique to each start of a cluster. */
   readonly labels: Readonly<Record<string, string>>;
-  /** Whether there is a hub, and whether its links carry our replica's frames. */
+  /** Whether to run a hub, and whether it proxies raw bytes or the built-in store's frames. */
   readonly hub: 'none' | 'bytes' | 'frames';
   readonly onGroup: OnGroup;
   readonly guard: EngineGuard;
@@ -53,7 +53,7 @@ export class DockerNetwork implements Network {
   readonly engine: Engine;
   readonly config: DockerConfig;
   readonly #options: NetworkOptions;
-  /** The states of containers that run; the others are down. */
+  /** The state of each started container. Containers that are not listed are down. */
   readonly #states = new Map<NodeName, 'running' | 'paused'>();
   /** The clients' open connections, by node. */
   readonly #clients = new Map<NodeName, Set<Socket>>();
@@ -61,10 +61,10 @@ export class DockerNetwork implements Network {
   #name = '';
   #subnet: Subnet | undefined;
   #hub: Rpc | undefined;
-  /** The docker clients that are attached to the hub and the tunnel. */
+  /** The `docker` processes attached to the hub and the tunnel. */
   readonly #attached: ChildProcess[] = [];
   #removed: Promise<readonly string[]> | undefined;
-  /** What the engine is making at this moment. */
+  /** The creation requests that are in flight. */
   readonly #making = new Set<Promise<unknown>>();
 
   constructor(options: NetworkOptions) {
@@ -115,11 +115,11 @@ export class DockerNetwork implements Network {
     await this.#discard(node);
   }
 
-  /** Removes container and volume. */
+  /** Removes the node's containers and volume. */
   async #discard(node: NodeName): Promise<void> {
     const { engine } = this;
     const name = this.container(node);
-    // Errors do not matter: most often there is nothing to remove.
+    // Errors are ignored, because usually there is nothing to remove.
     for (const each of new Set([this.program(node), name]))
       await engine.call(['rm', '--force', '--volumes', each]).catch(() => {});
     await engine.call(['volume', 'rm', '--force', name]).catch(() => {});
@@ -138,7 +138,7 @@ export class DockerNetwork implements Network {
     this.#route?.forward(client, { host: this.host(node), port });
   }
 
-  /** Closes the clients' connections to a node whose container is gone and can no longer reset them. */
+  /** Closes the client connections to a node, since a stopped container cannot reset them itself. */
   #disconnect(node: NodeName): void {
     for (const client of this.#clients.get(node) ?? []) client.destroy();
   }
@@ -151,23 +151,23 @@ export class DockerNetwork implements Network {
     return this.#laid().proxy(node);
   }
 
-  /** Unchanged: a program in the node's container is in its network already. */
+  /** Returns the command unchanged, because a process in the node's container is already in its network. */
   command(_node: NodeName, argv: readonly string[]): readonly string[] {
     return argv;
   }
 
-  /** Name of the node's container and of its volume. */
+  /** Returns the name of the node's container, which is also the name of its volume. */
   container(node: NodeName): string {
     return `${this.#name}-${node}`;
   }
 
-  /** Name of the container in which the node's program runs. */
+  /** Returns the name of the container that runs the node's process. */
   program(node: NodeName): string {
     const name = this.container(node);
     return this.config.system === undefined ? name : `${name}-program`;
   }
 
-  /** Makes the container of another system's program anew; the node's network and data stay. */
+  /** Recreates the sidecar container of an external system. The node's network and data are preserved. */
   async make(node: NodeName, argv: readonly string[], { env = {} }: Command): Promise<void> {
     const { engine, config, labels } = this.#options;
     const { system: image = '', cpus, memory } = config;
@@ -176,31 +176,37 @@ export class DockerNetwork implements Network {
     await engine.call(['rm', '--force', name]).catch(() => {});
     const spec = { name, image, labels, beside: this.container(node), env, cpus, memory };
     const flags = besideFlags(spec, argv);
-    await this.#make(() => engine.step(`make the container of ${node}'s program`, flags));
+    await this.#make(() => engine.step(`create the sidecar container of ${node}`, flags));
   }
 
   /**
-   * Starts the node's own container if another system's program runs beside it. The container then only provides
-   * network and data, and everybody may write to the data, since the program runs as `nobody`.
+   * Starts the node container that provides the network and data for a sidecar. The data directory is made
+   * world-writable, because the sidecar runs as `nobody`.
    */
   async #open(node: NodeName): Promise<void> {
     const { engine } = this;
     const name = this.container(node);
     await engine.step(`start the container of ${node}`, ['start', name]);
     const open = `fs.chmodSync(${JSON.stringify(INSIDE.data)}, 0o777)`;
-    await engine.step(`open the data of ${node}`, ['exec', name, INSIDE.node, '-e', open]);
+    await engine.step(`make the data directory of ${node} writable`, [
+      'exec',
+      name,
+      INSIDE.node,
+      '-e',
+      open,
+    ]);
     this.#states.set(node, 'running');
   }
 
-  /** The connection to the link proxies. */
+  /** Returns the RPC connection to the link proxies. */
   readonly hub = (): Rpc => {
-    if (this.#hub === undefined) throw new Error('the hub is not there');
+    if (this.#hub === undefined) throw new Error('the hub is not running');
     return this.#hub;
   };
 
   /**
-   * Call when a container has started, before its program runs. Its network is new, so the faults that are on are put
-   * into it.
+   * Must be called after a container starts and before its process runs. The container has a new network stack, so the
+   * active faults are reapplied.
    */
   async renew(node: NodeName): Promise<void> {
     if (this.config.system !== undefined) return;
@@ -208,14 +214,14 @@ export class DockerNetwork implements Network {
     await this.packets.renew(node);
   }
 
-  /** Call when a container has ended: it has no network any more. */
+  /** Must be called after a container exits, which destroys its network stack. */
   ended(node: NodeName): void {
     if (this.config.system !== undefined) return;
     this.#states.delete(node);
     this.#disconnect(node);
   }
 
-  /** Call when a container was paused or resumed. */
+  /** Must be called after a container is paused or resumed. */
   paused(node: NodeName, paused: boolean): void {
     if (this.config.system === undefined && this.#states.has(node))
       this.#states.set(node, paused ? 'paused' : 'running');
@@ -238,7 +244,10 @@ export class DockerNetwork implements Network {
     return left;
   }
 
-  /** Removal waits for it, and nothing is made afterwards: it would stay for ever. */
+  /**
+   * Tracks a creation request so that removal can wait for it. Requests made after removal has begun are rejected,
+   * because their resources would leak.
+   */
   async #make<T>(work: () => Promise<T>): Promise<T> {
     if (this.#removed !== undefined) throw new Error('the cluster is being removed');
     const made = work();
@@ -251,13 +260,13 @@ export class DockerNetwork implements Network {
   }
 
   #laid(): Subnet {
-    if (this.#subnet === undefined) throw new Error('there is no network yet');
+    if (this.#subnet === undefined) throw new Error('the network has not been created yet');
     return this.#subnet;
   }
 
   /**
-   * Makes the network, with a name and a subnet that are free. Tries any subnet first, and asks the engine for all
-   * taken ones only if that one overlaps. Returns the network's id.
+   * Creates the network with a free name and subnet, and returns its id. It tries a random subnet first and lists the
+   * engine's subnets only if that one overlaps.
    */
   async #layNetwork(): Promise<string> {
     const { engine, labels } = this.#options;
@@ -277,12 +286,12 @@ export class DockerNetwork implements Network {
         if (/already exists/i.test(stderr)) name = `${name}-${randomBytes(2).toString('hex')}`;
         else if (/overlap/i.test(stderr))
           subnets = freeSubnets(await subnetsInUse(engine), randomInt(1 << 16));
-        else throw engineTrouble('make a network', stderr, error as Error);
+        else throw engineTrouble('create a network', stderr, error as Error);
       }
     }
     throw new UserError(
-      'the engine has no free /24 between 10.219.16.0 and 10.219.255.0 for the cluster.',
-      'Remove networks that nobody uses: docker network prune.',
+      'the Docker engine has no free /24 subnet between 10.219.16.0 and 10.219.255.0.',
+      'Remove unused networks with: docker network prune.',
     );
   }
 
@@ -304,7 +313,7 @@ export class DockerNetwork implements Network {
       cpus,
       memory,
     });
-    await this.#make(() => engine.step(`make the container of ${node}`, flags));
+    await this.#make(() => engine.step(`create the container of ${node}`, flags));
   }
 
   async #startHub(nodes: readonly NodeName[]): Promise<void> {
@@ -322,7 +331,7 @@ export class DockerNetwork implements Network {
     await tunnel.opened();
   }
 
-  /** Starts the program `inside/<role>.ts` in a container of its own, and returns its stdout and stdin. */
+  /** Starts `inside/<role>.ts` in its own container and returns its stdout and stdin. */
   async #startService(
     role: 'hub' | 'tunnel',
     args: readonly string[],
@@ -337,7 +346,7 @@ export class DockerNetwork implements Network {
       image: config.image,
       labels: { ...labels, [LABEL.node]: role },
     };
-    await this.#make(() => engine.step(`make the ${role}`, createFlags(spec)));
+    await this.#make(() => engine.step(`create the ${role} container`, createFlags(spec)));
     const start = engine.argv(['start', '--attach', '--interactive', name]);
     const client = spawnGroup(
       start,
@@ -345,7 +354,7 @@ export class DockerNetwork implements Network {
       onGroup,
     );
     this.#attached.push(client);
-    const entry = `${INSIDE.source}/cluster/docker/inside/${role}.js`;
+    const entry = `${INSIDE.source}/harness/cluster/docker/inside/${role}.js`;
     client.stdin?.write(`${JSON.stringify({ command: INSIDE.node, args: [entry, ...args] })}\n`);
     return [client.stdout as Readable, client.stdin as Writable];
   }
@@ -355,12 +364,12 @@ export class DockerNetwork implements Network {
   }
 }
 
-/** CIDRs of all networks that the engine knows. */
+/** Returns the CIDRs of all of the engine's networks. */
 async function subnetsInUse(engine: Engine): Promise<string[]> {
   const ids = await engine.step('list its networks', ['network', 'ls', '--quiet']);
   const format = '{{range .IPAM.Config}}{{.Subnet}} {{end}}';
   const args = ['network', 'inspect', '--format', format, ...ids.trim().split(/\s+/)];
-  // Fails if a network was removed since it was listed. Then any subnet is tried again.
+  // This fails if a network was removed after it was listed. The caller then tries another random subnet.
   const said = await engine.call(args).catch(() => '');
   return said.split(/\s+/).filter((cidr) => cidr !== '');
 }

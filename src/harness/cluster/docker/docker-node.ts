@@ -1,7 +1,7 @@
 /**
- * One node's program in a container. The container is made once; the engine starts, stops, kills and starts it again.
- * While it runs, a docker client of ours is attached to it. The client carries the program's stdin, whose end ends
- * the program, and its output, which goes to the node's log.
+ * Runs one node's process in a container. The container is created once and then started, stopped, killed and restarted
+ * through the engine. While it runs, a `docker` client is attached to it. The client supplies the process's stdin,
+ * whose closing stops the process, and writes its output to the node's log.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { closeSync, mkdirSync, openSync } from 'node:fs';
@@ -17,7 +17,7 @@ import { SOURCE } from './image/program-files.ts';
 import { insideCommand } from './inside-paths.ts';
 import type { Launch } from './inside/launch.ts';
 
-/** A killed program's exit code: 128 and the number of the signal. */
+/** Maps the exit code of a killed process, 128 plus the signal number, to the signal. */
 const SIGNALS: Readonly<Record<number, string>> = {
   137: 'SIGKILL',
   143: 'SIGTERM',
@@ -25,7 +25,7 @@ const SIGNALS: Readonly<Record<number, string>> = {
   134: 'SIGABRT',
 };
 
-/** How long an engine may take to end a container, in ms. */
+/** How long the engine may take to kill a container. */
 const KILLED_WITHIN_MS = 3_000;
 
 export class DockerNode implements NodeHandle {
@@ -40,16 +40,16 @@ export class DockerNode implements NodeHandle {
   #paused = false;
   #expected = false;
   #making = false;
-  /** The container runs, and no client of ours is attached: somebody else started it. */
+  /** Whether the container was started outside hermes, so that no client is attached yet. */
   #alone = false;
   /**
-   * `#heard`: the engine's last event about the container to which the client is attached. `#again`: somebody has
-   * started the container again, but our old client has not ended yet.
+   * `#lastEvent` is the engine's last event for the attached container. `#restartPending` is set if the container was
+   * restarted outside hermes and the old client has not exited yet.
    */
   #heard: 'nothing' | 'start' | 'die' = 'nothing';
   #again = false;
 
-  /** `startedOutside`: told that somebody else started the container: `docker start`. */
+  /** @param startedOutside Called when the container is started outside hermes, as by `docker start`. */
   constructor(
     network: DockerNetwork,
     node: NodeName,
@@ -70,18 +70,18 @@ export class DockerNode implements NodeHandle {
     return this.#paused ? 'paused' : 'running';
   }
 
-  /** Process id of the container's first process, on the engine's host. */
+  /** The pid of the container's first process on the engine's host. */
   get pid(): number | undefined {
     return this.#client === undefined ? undefined : this.#pid;
   }
 
-  /** The attached docker client: when it ends, stdin ends, and with it the program. */
+  /** The pid of the attached `docker` client. When it exits, the process's stdin closes and the process stops. */
   get group(): number | undefined {
     return this.#client?.pid;
   }
 
   async start(argv: readonly string[], program: Command): Promise<void> {
-    if (this.state !== 'down') throw new Error(`${this.node} runs already`);
+    if (this.state !== 'down') throw new Error(`${this.node} is already running`);
     const { engine, events, config } = this.#network;
     const container = this.#network.program(this.node);
     const ours = config.system === undefined;
@@ -105,7 +105,7 @@ export class DockerNode implements NodeHandle {
     void this.#look();
   }
 
-  /** The line that tells the container which program to run (`inside/launch.ts`). */
+  /** Returns the line that tells `inside/launch.ts` which command to run. */
   #launch(argv: readonly string[], { env, appendsTo }: Command): string {
     const [command = '', ...args] = insideCommand(argv, SOURCE, appendsTo);
     const launch: Launch = { command, args, ...(env === undefined ? {} : { env }) };
@@ -117,18 +117,20 @@ export class DockerNode implements NodeHandle {
     await this.#network.make(this.node, argv, program).finally(() => (this.#making = false));
   }
 
-  /** Takes the engine's events, in order. People may start, pause or kill containers by hand, as faults do. */
+  /**
+   * Handles the engine's events in order. Containers may be started, paused or killed manually as well as by faults.
+   */
   hear(action: string): void {
     const attached = this.#client !== undefined;
     if (action === 'start') {
       if (!attached) this.#startedAlone();
-      // After `docker restart`: the client that was attached before is about to end.
+      // After `docker restart`, the previously attached client is about to exit.
       else if (this.#heard === 'die') this.#again = true;
       else this.#heard = 'start';
     } else if (action === 'die') {
       this.#alone = false;
       this.#again = false;
-      // Without a start before, this is the end of the container's previous run.
+      // Without a preceding start, this event belongs to the container's previous run.
       if (this.#heard === 'start') this.#heard = 'die';
     } else if (attached && (action === 'pause' || action === 'unpause'))
       this.#setPaused(action === 'pause');
@@ -175,8 +177,8 @@ export class DockerNode implements NodeHandle {
   }
 
   /**
-   * Starts the docker client that carries the program's stdin and output. `output`: a file for its standard output
-   * alone.
+   * Starts the `docker` client that carries the process's stdin and output. If `output` is set, stdout goes to that
+   * file instead of the log.
    */
   #attach([command = '', ...args]: readonly string[], output?: string): ChildProcess {
     mkdirSync(dirname(this.#logFile), { recursive: true });
@@ -204,11 +206,15 @@ export class DockerNode implements NodeHandle {
     return client;
   }
 
-  /** Rejects when the client ends before the container runs. */
+  /** Rejects if the client exits before the container is running. */
   async #failed(): Promise<never> {
     await this.gone;
     const said = lastLines(this.#logFile).join('\n');
-    throw engineTrouble(`start the container of ${this.node}`, said, new Error('it ended at once'));
+    throw engineTrouble(
+      `start the container of ${this.node}`,
+      said,
+      new Error('it exited immediately'),
+    );
   }
 
   #ended(code: number | null, resolve: () => void): void {
@@ -232,7 +238,7 @@ export class DockerNode implements NodeHandle {
     this.#pid = Number(said) || undefined;
   }
 
-  /** Tries three times, since a container in which a program is just starting may fail to freeze. */
+  /** Makes up to three attempts, because freezing can fail while a process is starting in the container. */
   async #freeze(paused: boolean): Promise<boolean> {
     const { turns } = this.#network.engine;
     const order = paused ? 'pause' : 'unpause';
@@ -246,7 +252,7 @@ export class DockerNode implements NodeHandle {
     }
   }
 
-  /** Sends an order to the engine. False: the container is not in a state for it. */
+  /** Sends a command to the engine. Returns false if the container's state does not allow it. */
   async #order(order: 'pause' | 'unpause' | 'kill'): Promise<boolean> {
     try {
       await this.#network.engine.call([order, this.#network.program(this.node)]);

@@ -1,26 +1,29 @@
-/** The user's settings for containers: which engine, and limits of each node. */
+/** The user's Docker settings: the engine and the resource limits of each node. */
 import { UserError } from '../../../base/user-error.ts';
 
 export interface DockerSettings {
-  /** URL of the engine; absent: DOCKER_HOST, or the current context. */
+  /** The URL of the engine. The default is DOCKER_HOST, then the current context. */
   readonly dockerHost?: string | undefined;
-  /** Cores of each node. */
+  /** The CPU limit of each node. */
   readonly cpus?: string | undefined;
-  /** Memory of each node: a number and a unit, `256m`. */
+  /** The memory limit of each node, such as `256m`. */
   readonly memory?: string | undefined;
-  /** Image that has the program of another system; absent: one is made of Debian's packages. */
+  /** The image of an external system. By default one is built from Debian packages. */
   readonly image?: string | undefined;
 }
 
-/** Throws a `UserError` on values that no engine takes. */
+/** Parses the resource limits. Throws a `UserError` if one is invalid. */
 export function limitsOf({ cpus, memory }: DockerSettings): { cpus?: number; memory?: string } {
   const cores = Number(cpus);
   if (cpus !== undefined && !(cores > 0 && Number.isFinite(cores)))
-    throw new UserError(`--cpus ${cpus} is no number of cores.`, 'For instance: --cpus 0.5');
+    throw new UserError(
+      `Invalid --cpus "${cpus}": expected a positive number of cores.`,
+      'For example: --cpus 0.5',
+    );
   if (memory !== undefined && !/^\d+[bkmg]?$/i.test(memory))
     throw new UserError(
-      `--memory ${memory} is no amount of memory.`,
-      'For instance: --memory 256m',
+      `Invalid --memory "${memory}": expected a number with an optional unit (b, k, m or g).`,
+      'For example: --memory 256m',
     );
   return {
     ...(cpus === undefined ? {} : { cpus: cores }),
@@ -28,7 +31,7 @@ export function limitsOf({ cpus, memory }: DockerSettings): { cpus?: number; mem
   };
 }
 
-/** Throws a `UserError` if there are settings for containers, but the runtime has none. */
+/** Throws a `UserError` if any Docker setting is given. It is called for runtimes without containers. */
 export function refuseSettings(settings: DockerSettings, runtime: string): void {
   const flags = {
     dockerHost: '--docker-host',
@@ -39,8 +42,8 @@ export function refuseSettings(settings: DockerSettings, runtime: string): void 
   for (const [name, flag] of Object.entries(flags)) {
     if (settings[name as keyof DockerSettings] === undefined) continue;
     throw new UserError(
-      `${flag} is about containers, and the runtime is ${runtime}.`,
-      'Add --runtime docker, or leave it out.',
+      `${flag} applies only to containers, but the runtime is ${runtime}.`,
+      'Add --runtime docker, or remove the flag.',
     );
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Runs the commands of packet faults in a node's container. In a paused container nothing runs, so a temporary
- * container joins its network instead.
+ * Runs the commands of packet faults in a node's container. Nothing can run in a paused container, so in that case a
+ * temporary container joins its network.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeName } from '../../../base/operation.ts';
@@ -12,12 +12,14 @@ export interface DockerSiteOptions {
   readonly engine: Engine;
   readonly image: string;
   container(node: NodeName): string;
-  /** `down`: its container has no network. */
+  /** Returns the container's state. A container that is down has no network stack. */
   state(node: NodeName): 'running' | 'paused' | 'down';
   addresses(node: NodeName): readonly string[];
 }
 
-/** How long to wait for the engine to report that a container died, in ms: the commands in it end a moment earlier. */
+/**
+ * How long to wait for the engine to report a container's death. Commands running in it are killed slightly earlier.
+ */
 const TOLD_WITHIN_MS = 300;
 
 export function dockerSite(options: DockerSiteOptions): Site {
@@ -29,7 +31,7 @@ export function dockerSite(options: DockerSiteOptions): Site {
   };
 
   async function run(node: NodeName, argv: readonly string[], input: string): Promise<string> {
-    // The faults are put into its network when it starts again.
+    // Active faults are reapplied when the container restarts.
     if (state(node) === 'down') return '';
     const name = container(node);
     if (state(node) === 'paused') return engine.call(beside(name, image, argv), { input });
@@ -42,14 +44,14 @@ export function dockerSite(options: DockerSiteOptions): Site {
       if ((error as Error).message.endsWith('exit 137')) await sleep(TOLD_WITHIN_MS);
       const down = /is not running|No such container/i.test(stderr);
       if (down || (state(node) as string) === 'down') return '';
-      // Somebody paused it by hand.
+      // The container was paused outside hermes.
       if (/is paused/i.test(stderr)) return engine.call(beside(name, image, argv), { input });
       throw error;
     }
   }
 }
 
-/** `docker run` of a program in the network of another container. */
+/** Returns the `docker run` arguments that run a command in another container's network. */
 function beside(name: string, image: string, [program = '', ...args]: readonly string[]): string[] {
   return [
     ...['run', '--rm', '--interactive', '--network', `container:${name}`, '--user', '0:0'],

@@ -1,6 +1,6 @@
 /**
- * The testbed of a cluster in containers: like that of plain processes, but with containers instead of
- * processes, and with the link proxies in the hub.
+ * Creates the testbed of a Docker cluster. It works like the process testbed, except that nodes are containers and the
+ * link proxies run in the hub.
  */
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
@@ -46,7 +46,7 @@ export function makeDockerTestbed(
     links,
     onGroup,
     (node, log, onExit) => {
-      // The container waits for a program, so the node is restarted as usual.
+      // The container is waiting for its launch line, so the node is restarted in the usual way.
       const restart = (): void => void testbed.restart(node).catch(() => {});
       const made = new DockerNode(network, node, log, onExit, restart);
       nodes.set(node, made);

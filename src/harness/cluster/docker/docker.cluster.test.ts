@@ -41,16 +41,18 @@ describe.skipIf(trouble !== undefined)(`the image${why}`, () => {
   });
   afterAll(() => rmSync(folder, { recursive: true }));
 
-  test('a changed program gives another one by itself; two who want it at once make it once', async () => {
-    // This one first: it makes the base too, where there is none yet.
+  test('gets a new tag when the code changes, and is built once for two concurrent requests', async () => {
+    // This image is built first, because it also builds the base image if that is missing.
     const own = await ensureImage(engine, () => {});
     const steps: string[] = [];
     const ensure = (): Promise<string> =>
       ensureImage(engine, (text) => steps.push(text), join(folder, 'src'));
     const [one, two] = await Promise.all([ensure(), ensure()]);
     expect(one).toBe(two);
-    expect(steps.filter((text) => text === 'image: adding this program')).toHaveLength(1);
-    expect(steps.filter((text) => text === 'image: another hermes is making it')).toHaveLength(1);
+    expect(steps.filter((text) => text === 'image: adding hermes')).toHaveLength(1);
+    expect(
+      steps.filter((text) => text === 'image: waiting for another hermes process to build it'),
+    ).toHaveLength(1);
     expect(own).not.toBe(one);
     await ensure();
     expect(steps).toHaveLength(2);
@@ -77,7 +79,7 @@ describe.skipIf(trouble !== undefined)(`a cluster in containers${why}`, () => {
   const rulesOf = (node: string): Promise<string> =>
     engine.call(['exec', '--user', '0:0', container(node), 'iptables-save']);
 
-  test('its containers can do nothing but change their network, and keep to their limits', async () => {
+  test('grants containers only network capabilities and enforces their limits', async () => {
     const said = await engine.call(['inspect', container('n1')]);
     const [{ HostConfig, Config, Args, NetworkSettings }] = JSON.parse(said);
     expect(HostConfig).toMatchObject({
@@ -101,7 +103,7 @@ describe.skipIf(trouble !== undefined)(`a cluster in containers${why}`, () => {
       'hermes.node': 'n1',
       'hermes.dir': clusterDir(name),
     });
-    // What it runs, and by which secret, came over stdin.
+    // The command line and the secret are passed over stdin.
     expect(JSON.stringify([Config.Env, Config.Cmd, Args])).not.toMatch(/secret|--id|listen/);
     const [network] = Object.values(NetworkSettings.Networks) as { IPAddress: string }[];
     expect(network?.IPAddress).toMatch(/^10\.219\.\d+\.1$/);
@@ -117,12 +119,12 @@ describe.skipIf(trouble !== undefined)(`a cluster in containers${why}`, () => {
     });
   });
 
-  test('logs are files of the run', () => {
+  test("writes logs to the run's directory", () => {
     const log = join(clusterDir(name), 'nodes', 'n2.log');
     expect(readFileSync(log, 'utf8')).toMatch(/"event":"started"|started/);
   });
 
-  test('what docker kill ends, docker start brings back', async () => {
+  test('restores a node with docker start after docker kill', async () => {
     expect(await once(system, 'n1', 'write', 7)).toMatchObject({ type: 'ok' });
     await engine.call(['kill', container('n2')]);
     await engine.call(['start', container('n2')]);
@@ -131,7 +133,7 @@ describe.skipIf(trouble !== undefined)(`a cluster in containers${why}`, () => {
     expect(await serves(system, 'n2')).toBe(true);
   });
 
-  test('faults of a network outlive the container, and end exactly', async () => {
+  test('keeps network faults across a container restart and removes them exactly', async () => {
     const links: Link[] = [
       ['n1', 'n3'],
       ['n3', 'n1'],
@@ -142,7 +144,7 @@ describe.skipIf(trouble !== undefined)(`a cluster in containers${why}`, () => {
     expect(isClean(await rulesOf('n2'))).toBe(true);
     const killed = await inject(system, { id: 2, kind: 'kill', nodes: ['n3'] });
     expect(killed).toMatchObject({ bitten: true, nodes: ['n3'] });
-    // One more while it is down: it has no network now.
+    // This fault is injected while the container is down and has no network stack.
     const loss = await inject(system, { id: 3, kind: 'loss', links, params: { percent: 50 } });
     expect(loss.error).toBeUndefined();
     expect((await undo(system, 2)).counters['restarted']).toBe(1);
@@ -156,7 +158,7 @@ describe.skipIf(trouble !== undefined)(`a cluster in containers${why}`, () => {
     expect(await serves(system, 'n3')).toBe(true);
   });
 
-  test('a paused node can be cut off, and joined again', async () => {
+  test('partitions and heals a paused node', async () => {
     const links: Link[] = NODES.flatMap((node): Link[] =>
       node === 'n2'
         ? []
@@ -179,15 +181,15 @@ describe.skipIf(trouble !== undefined)(`a cluster in containers${why}`, () => {
     expect(await serves(system, 'n2')).toBe(true);
   });
 
-  test('it goes without a trace', async () => {
+  test('leaves nothing behind when stopped', async () => {
     expect(await system.stop()).toEqual({ left: [] });
     expect(await onEngine(state.root)).toEqual([]);
     expect(processesOf(state.root)).toEqual([]);
   });
 });
 
-describe.skipIf(trouble !== undefined)(`what a SIGKILL leaves on an engine${why}`, () => {
-  test('of the holder: nothing', async () => {
+describe.skipIf(trouble !== undefined)(`cleanup after SIGKILL${why}`, () => {
+  test('leaves nothing when only the supervisor is killed', async () => {
     const name = freshName();
     const system = await openContainers(name);
     await inject(system, { id: 1, kind: 'pause', nodes: ['n1'] });
@@ -201,7 +203,7 @@ describe.skipIf(trouble !== undefined)(`what a SIGKILL leaves on an engine${why}
     rmSync(dirname(join(clusterDir(name), 'x')), { recursive: true, force: true });
   });
 
-  test('of everything: what doctor finds and cluster down removes', async () => {
+  test('lets doctor find and cluster down remove the leftovers when every process is killed', async () => {
     const name = freshName();
     const system = await openContainers(name);
     for (const pid of processesOf(state.root)) process.kill(pid, 'SIGKILL');
@@ -216,7 +218,7 @@ describe.skipIf(trouble !== undefined)(`what a SIGKILL leaves on an engine${why}
   });
 });
 
-describe.skipIf(trouble !== undefined)(`what the user can mend${why}`, () => {
+describe.skipIf(trouble !== undefined)(`user errors${why}`, () => {
   const trying = async (work: Promise<unknown>): Promise<UserError> => {
     const error = await work.then(
       () => undefined,
@@ -226,20 +228,20 @@ describe.skipIf(trouble !== undefined)(`what the user can mend${why}`, () => {
     return error as UserError;
   };
 
-  test('no engine', async () => {
+  test('reports a missing engine', async () => {
     const runtime = dockerRuntime({ dockerHost: 'unix:///nowhere/docker.sock' });
     const { message, hint } = await trying(runtime.probe(replicaTarget({ protocol: 'hermes' })));
-    expect(message).toMatch(/no Docker engine answers/);
+    expect(message).toMatch(/Docker engine is not responding/);
     expect(hint).toMatch(/--docker-host/);
   });
 
-  test('limits that no engine keeps', async () => {
+  test('reports limits that the engine cannot enforce', async () => {
     const { message } = await trying(openContainers(freshName(), { cpus: '4096' }));
-    expect(message).toMatch(/cannot keep these limits/);
+    expect(message).toMatch(/cannot enforce these limits/);
     expect(await onEngine(state.root)).toEqual([]);
   });
 
-  test('a port that a container of somebody else has', async () => {
+  test('reports a port that another container uses', async () => {
     const tag = await ensureImage(engine, () => {});
     const made = await engine.call(['create', '-i', '--publish', '127.0.0.1:9992:1', tag]);
     try {

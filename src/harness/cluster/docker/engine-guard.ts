@@ -1,14 +1,14 @@
 /**
- * The last line of defence of a cluster on an engine: a shell that waits for this process to end, by
- * whatever means, and then removes what is still there. After an orderly end it has nothing to do.
+ * The last resort for cleaning up a cluster on an engine. A shell waits for this process to exit, for any reason, and
+ * then removes whatever remains. After a graceful shutdown it has nothing to do.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { clientEnv, type Engine } from './engine.ts';
 import { LABEL } from './labels.ts';
 
 /**
- * A line on stdin means that everything was removed already. If stdin ends without one, this process has died, and
- * the script removes what is left.
+ * A line on stdin means that cleanup is already complete. If stdin closes without one, this process has died, and the
+ * script removes the leftovers.
  */
 const SCRIPT = `
 trap '' HUP INT TERM
@@ -28,7 +28,7 @@ const ENDS_WITHIN_MS = 500;
 export class EngineGuard {
   readonly #shell: ChildProcess;
 
-  /** `id`: of the cluster (`LABEL.id`). */
+  /** @param id The cluster's id, as stored in `LABEL.id`. */
   constructor(engine: Engine, id: string) {
     const args = ['-c', SCRIPT, 'sh', `label=${LABEL.id}=${id}`, ...engine.argv([])];
     this.#shell = spawn('/bin/sh', args, {
@@ -42,7 +42,7 @@ export class EngineGuard {
     this.#shell.unref();
   }
 
-  /** Call when everything was removed. Resolves when the shell has ended. */
+  /** Tells the shell that cleanup is complete and waits for it to exit. */
   async release(): Promise<void> {
     const shell = this.#shell;
     if (shell.exitCode !== null || shell.pid === undefined) return;

@@ -7,20 +7,20 @@ const said = (stderr: string): UserError => engineTrouble('do it', stderr, new E
 test.each([
   [
     'Cannot connect to the Docker daemon at unix:///x. Is the docker daemon running?',
-    /no Docker engine answers/,
+    /Docker engine is not responding/,
   ],
   [
     'permission denied while trying to connect to the Docker daemon socket at unix:///var/run/docker.sock',
-    /may not talk/,
+    /no permission/,
   ],
-  ['Got permission denied while trying to connect to the Docker daemon', /may not talk/],
+  ['Got permission denied while trying to connect to the Docker daemon', /no permission/],
   [
     'error during connect: Get "http://far:2375/": dial tcp: lookup far: no such host',
-    /no Docker engine answers/,
+    /Docker engine is not responding/,
   ],
   [
     'Failed to initialize: unable to resolve docker endpoint: context "x": context not found',
-    /no such Docker engine/,
+    /Docker engine does not exist/,
   ],
   ['Error response from daemon: write /x: no space left on device', /disk/],
   [
@@ -35,11 +35,11 @@ test.each([
   const { message, hint } = said(stderr);
   expect(message).toMatch(why);
   expect(message).toMatch(/^docker could not do it: .*\.$/);
-  // What was said stands behind what to do.
+  // The hint ends with Docker's own message in parentheses.
   expect(hint).toMatch(/\w+.*\(.*\)$/s);
 });
 
-test('what nobody knows is told as it was said', () => {
+test('passes an unrecognized error through verbatim', () => {
   expect(
     said('Error response from daemon: the moon is full\nSee "docker run --help".').message,
   ).toBe('docker could not do it: See "docker run --help".');

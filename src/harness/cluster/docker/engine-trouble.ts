@@ -1,4 +1,4 @@
-/** Turns error messages of docker into one sentence, and what to do about it. */
+/** Translates Docker's error messages into a one-sentence error and a suggested fix. */
 import { UserError } from '../../../base/user-error.ts';
 
 interface Known {
@@ -7,41 +7,41 @@ interface Known {
   readonly mend: string;
 }
 
-/** The first that matches counts. */
+/** The first matching pattern wins. */
 const KNOWN: readonly Known[] = [
   {
     says: /permission denied.*(docker\.sock|docker daemon|docker API)/is,
-    why: 'this user may not talk to the Docker engine',
-    mend: 'Add it to the group (sudo usermod -aG docker $USER, then log in again), or run as root.',
+    why: 'this user has no permission to access the Docker engine',
+    mend: 'Join the docker group (sudo usermod -aG docker $USER, then log in again), or run as root.',
   },
   {
     says: /cannot connect to the docker daemon|is the docker daemon running|error during connect|connection refused|no such host|failed to connect to the docker API|dial unix .*no such file/i,
-    why: 'no Docker engine answers',
-    mend: 'Start it (sudo systemctl start docker), or name another: --docker-host URL, DOCKER_HOST.',
+    why: 'the Docker engine is not responding',
+    mend: 'Start it (sudo systemctl start docker), or select another with --docker-host or DOCKER_HOST.',
   },
   {
     says: /no such host|context .* (does not exist|not found)|unable to parse docker host/i,
-    why: 'there is no such Docker engine',
-    mend: 'Look at: docker context ls. Or name one: --docker-host URL.',
+    why: 'the Docker engine does not exist',
+    mend: 'List the engines with docker context ls, or pass --docker-host URL.',
   },
   {
     says: /no space left on device|disk quota exceeded/i,
-    why: "the disk of the engine's host is full",
-    mend: 'Make room there, for instance: docker system prune.',
+    why: "the Docker host's disk is full",
+    mend: 'Free up space, for example with: docker system prune.',
   },
   {
     says: /address pools have been fully subnetted|could not find an available/i,
     why: 'the engine has no addresses left for another network',
-    mend: 'Remove networks that nobody uses: docker network prune.',
+    mend: 'Remove unused networks with: docker network prune.',
   },
   {
     says: /cgroup|cpu cfs|NanoCPUs|minimum memory limit|range of cpus/i,
-    why: 'the engine cannot keep these limits',
-    mend: 'Choose other values for --cpus and --memory, or leave them out.',
+    why: 'the engine cannot enforce these limits',
+    mend: 'Choose other values for --cpus and --memory, or omit them.',
   },
 ];
 
-/** Always a `UserError`, or `error` itself where it is one already. */
+/** Converts a failed Docker command to a `UserError`. An existing `UserError` is returned unchanged. */
 export function engineTrouble(doing: string, stderr: string, error: Error): UserError {
   if (error instanceof UserError) return error;
   const text = stderr.trim();
@@ -50,7 +50,7 @@ export function engineTrouble(doing: string, stderr: string, error: Error): User
   if (known === undefined)
     return new UserError(
       `docker could not ${doing}: ${said}`,
-      'hermes doctor says what is missing.',
+      'Run hermes doctor to see what is missing.',
     );
   return new UserError(`docker could not ${doing}: ${known.why}.`, `${known.mend} (${said})`);
 }

@@ -13,7 +13,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true });
 });
 
-/** A program that does what the script says, in front of any real one. */
+/** Installs a fake program that runs the script and shadows any real one in PATH. */
 function program(name: string, script: string): void {
   writeFileSync(join(folder, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   vi.stubEnv('PATH', `${folder}:${process.env['PATH']}`);
@@ -32,11 +32,11 @@ test.each([
   ['tcp://10.1.2.3:2375', false],
   ['tcp://[fd00::5]:2376', false],
   ['ssh://me@build.example:22', false],
-])('the engine at %s runs on this machine: %s', (url, here) => {
+])('detects whether the engine at %s is local: %s', (url, here) => {
   expect(isHere({ flags: [], url })).toBe(here);
 });
 
-describe('which engine', () => {
+describe('engine selection', () => {
   beforeEach(() => {
     vi.stubEnv('DOCKER_HOST', '');
     vi.stubEnv('DOCKER_CONTEXT', '');
@@ -46,17 +46,17 @@ describe('which engine', () => {
   const flags = async (host?: string): Promise<string> =>
     (await engineOf(host)).address.flags.join(' ');
 
-  test('the default one', async () => {
+  test('uses the default socket', async () => {
     expect(await flags()).toBe('--host unix:///var/run/docker.sock');
   });
 
-  test('that of the context in use, whose certificates the client knows', async () => {
+  test('uses the current context, so that its certificates apply', async () => {
     writeFileSync(join(folder, 'config.json'), '{"currentContext":"far"}');
     const { address } = await engineOf(undefined);
     expect(address).toMatchObject({ flags: ['--context', 'far'], url: 'ssh://me@far.example' });
   });
 
-  test('DOCKER_CONTEXT before the context in use, DOCKER_HOST before both, a flag before all', async () => {
+  test('prefers the flag, then DOCKER_HOST, then DOCKER_CONTEXT, then the current context', async () => {
     writeFileSync(join(folder, 'config.json'), '{"currentContext":"far"}');
     vi.stubEnv('DOCKER_CONTEXT', 'near');
     expect(await flags()).toBe('--context near');
@@ -65,7 +65,7 @@ describe('which engine', () => {
     expect(await flags('tcp://127.0.0.1:2')).toBe('--host tcp://127.0.0.1:2');
   });
 
-  test('Podman in its place is refused before anything else', async () => {
+  test('rejects Podman before anything else', async () => {
     client('echo podman version 4.3.1');
     await expect(engineOf(undefined)).rejects.toMatchObject({
       message: expect.stringContaining('is Podman'),
@@ -76,7 +76,7 @@ describe('which engine', () => {
     await expect(engineVersion(engine)).rejects.toThrow('unix:///run/podman.sock is Podman');
   });
 
-  test('a config that cannot be read is none', async () => {
+  test('ignores an unreadable config file', async () => {
     writeFileSync(join(folder, 'config.json'), '{');
     expect(await flags()).toBe('--host unix:///var/run/docker.sock');
   });
@@ -85,7 +85,7 @@ describe('which engine', () => {
 describe('calls', () => {
   const engine = new Engine({ flags: ['--host', 'x'], url: 'x' });
 
-  test('give stdout, take stdin of any length', async () => {
+  test('return stdout and accept stdin of any length', async () => {
     client('echo "$*"; wc -c');
     const input = (async function* () {
       for (let i = 0; i < 40; i++) yield new Uint8Array(65_536);
@@ -94,23 +94,23 @@ describe('calls', () => {
     expect(said.split(/\s+/).filter(Boolean)).toEqual(['--host', 'x', 'import', '-', '2621440']);
   });
 
-  test('fail with what was said, and as people can use it', async () => {
+  test("fail with Docker's message and a usable hint", async () => {
     client('echo "Error response from daemon: no space left on device" >&2; exit 1');
     const error = await engine.call(['import']).catch((thrown: unknown) => thrown);
     expect(stderrOf(error)).toMatch(/no space/);
     await expect(engine.step('import an image', ['import'])).rejects.toMatchObject({
-      message: "docker could not import an image: the disk of the engine's host is full.",
+      message: "docker could not import an image: the Docker host's disk is full.",
       hint: expect.stringContaining('docker system prune'),
     });
   });
 
-  test('end in time', async () => {
+  test('time out', async () => {
     client('exec sleep 20');
     const call = engine.call(['info'], { timeoutMs: 100 });
-    await expect(call).rejects.toThrow('no answer within 0.1 s');
+    await expect(call).rejects.toThrow('no response within 0.1 s');
   });
 
-  test('a client that ends without reading says why itself', async () => {
+  test("report the client's own error if it exits without reading stdin", async () => {
     client('echo broken >&2; exit 3');
     const input = (async function* () {
       for (let i = 0; i < 100; i++) yield new Uint8Array(65_536);

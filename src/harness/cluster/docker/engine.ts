@@ -1,6 +1,6 @@
 /**
- * A container engine, driven by the docker client: whatever way the client knows to reach one (a unix
- * socket, tcp, ssh, a context with certificates) works here too.
+ * Drives a Docker engine through the `docker` client, so every transport of the client works: Unix sockets, TCP, SSH
+ * and contexts with certificates.
  */
 import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
@@ -14,35 +14,35 @@ import { Turns } from '../turns.ts';
 
 /** Identifies an engine. It can be serialized as JSON. */
 export interface EngineAddress {
-  /** Flags of the docker client that choose it. */
+  /** The `docker` flags that select the engine. */
   readonly flags: readonly string[];
-  /** Its URL, for messages. */
+  /** The engine's URL, for use in messages. */
   readonly url: string;
 }
 
-/** Tells from its URL whether the engine runs on this machine. */
+/** Returns whether the engine's URL refers to this machine. */
 export function isHere({ url }: EngineAddress): boolean {
   const host = /^(?:tcp|ssh|https?):\/\/(?:[^@/]*@)?(\[[^\]]+\]|[^:/]+)/.exec(url)?.[1];
   return host === undefined || /^(localhost$|127\.|\[::1\]$)/.test(host);
 }
 
-/** A docker command that failed. */
+/** Thrown when a `docker` command fails. */
 export class EngineFailed extends Error {
   readonly stderr: string;
   constructor(args: readonly string[], how: string, stderr: string) {
     const said = stderr.trim().split('\n').slice(-3).join('; ');
     super(`docker ${args.slice(0, 2).join(' ')}: ${said === '' ? how : said}`);
-    this.name = 'EngineFailed';
+    this.name = 'EngineError';
     this.stderr = stderr;
   }
 }
 
-/** What the docker client said on stderr when it failed. */
+/** Returns the stderr of a failed `docker` command, or an empty string for any other error. */
 export function stderrOf(error: unknown): string {
   return error instanceof EngineFailed ? error.stderr : '';
 }
 
-/** `timeoutMs`: 20 s if absent. */
+/** The options of a `docker` command. The default timeout is 20 s. */
 export type EngineCall = Omit<RunOptions, 'descriptors'>;
 
 const TIMEOUT_MS = 20_000;
@@ -51,8 +51,8 @@ const DEFAULT_SOCKET = 'unix:///var/run/docker.sock';
 export class Engine {
   readonly address: EngineAddress;
   /**
-   * Freezing a container and starting programs in it take turns: a program that is frozen half started makes the
-   * freezing hang, and every later order to the container too.
+   * Serializes freezing a container and starting processes in it. Freezing a half-started process hangs, and so does
+   * every later command for that container.
    */
   readonly turns = new Turns();
 
@@ -60,24 +60,24 @@ export class Engine {
     this.address = address;
   }
 
-  /** The command line of a docker command on this engine. */
+  /** Returns the full command line of a `docker` command on this engine. */
   argv(args: readonly string[]): string[] {
     return ['docker', ...this.address.flags, ...args];
   }
 
-  /** Runs a docker command and returns its stdout. Throws `EngineFailed`. */
+  /** Runs a `docker` command and returns its stdout. Throws `EngineError` on failure. */
   async call(args: readonly string[], call: EngineCall = {}): Promise<string> {
     const timeoutMs = call.timeoutMs ?? TIMEOUT_MS;
     const env = { ...clientEnv(), ...call.env };
     const ended = await runProgram(this.argv(args), { ...call, timeoutMs, env });
     const { stdout, stderr, code, signal, error } = ended;
     if (code === 0) return stdout;
-    const how = signal === null ? `exit ${code}` : `no answer within ${timeoutMs / 1000} s`;
+    const how = signal === null ? `exit ${code}` : `no response within ${timeoutMs / 1000} s`;
     throw new EngineFailed(args, error?.message ?? how, stderr);
   }
 
   /**
-   * Like `call`, but throws a `UserError` that says what to do. `doing`: what failed then, such as "create a
+   * Like `call`, but throws a `UserError` with a suggested fix. `action` names the operation, such as "create a
    * network".
    */
   async step(doing: string, args: readonly string[], call: EngineCall = {}): Promise<string> {
@@ -89,7 +89,10 @@ export class Engine {
   }
 }
 
-/** `20.10.24, linux/amd64`. Throws a `UserError` if no engine answers, or one that is not Docker's. */
+/**
+ * Returns the engine's version, such as `20.10.24, linux/amd64`. Throws a `UserError` if the engine is unreachable or
+ * is not Docker.
+ */
 export async function engineVersion(engine: Engine, timeoutMs?: number): Promise<string> {
   const format =
     '{{.Server.Version}}, {{.Server.Os}}/{{.Server.Arch}}\n{{json .Server.Components}}';
@@ -105,8 +108,8 @@ export function clientEnv(): NodeJS.ProcessEnv {
 }
 
 /**
- * The engine that a docker command typed by the user would talk to: that of `--docker-host`, then of
- * DOCKER_HOST, then of the current context. Throws a `UserError` where there is no docker client.
+ * Resolves the engine as the `docker` client would: `--docker-host`, then DOCKER_HOST, then the current context. Throws
+ * a `UserError` if the client is not installed.
  */
 export async function engineOf(dockerHost: string | undefined): Promise<Engine> {
   if (findTool('docker') === undefined) throw noClient();
@@ -125,7 +128,7 @@ export async function engineOf(dockerHost: string | undefined): Promise<Engine> 
 
 export function noClient(): UserError {
   return new UserError(
-    'there is no docker client on this machine.',
+    'the docker client is not installed.',
     'Install Docker (on Debian: apt-get install docker.io), or use --runtime netns or process.',
   );
 }

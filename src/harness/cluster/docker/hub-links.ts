@@ -1,8 +1,8 @@
-/** The link proxies of a cluster in containers, which run in its hub. */
+/** Controls the link proxies of a Docker cluster, which run in its hub. */
 import { remote, type Rpc } from '../control/rpc.ts';
 import type { Links } from '../testbed/links.ts';
 
-/** `hub`: gives the connection to the hub, once there is one. */
+/** @param hub Returns the connection to the hub, once the hub has started. */
 export function hubLinks(hub: () => Rpc): Links {
   const inHub = remote<Links>(hub);
   return {
@@ -10,12 +10,12 @@ export function hubLinks(hub: () => Rpc): Links {
     apply: inHub('apply'),
     undo: inHub('undo'),
     disconnect: inHub('disconnect'),
-    // Fails only if the hub is gone, and then there is nothing to forget.
+    // This fails only if the hub has exited, in which case there is nothing to forget.
     forget: (node) =>
       void hub()
         .call('forget', [node])
         .catch(() => {}),
-    // The hub ends with its container.
+    // The hub stops with its container.
     close: () => {},
   };
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { insideCommand, insidePath } from './inside-paths.ts';
 
-test('files of this program are those of the image, JavaScript always', () => {
+test('maps hermes source files to their JavaScript copies in the image', () => {
   expect(insidePath('/a/src/kv/server/main.ts', '/a/src')).toBe(
     '/opt/hermes/src/kv/server/main.js',
   );
@@ -12,7 +12,7 @@ test('files of this program are those of the image, JavaScript always', () => {
   expect(insidePath('--id=1', '/a/src')).toBeUndefined();
 });
 
-test('a command line of this machine, as the image has it', () => {
+test('translates a local command line for the image', () => {
   const argv = [process.execPath, '/a/src/kv/server/main.ts', '--id=1', '--data=/data'];
   expect(insideCommand(argv, '/a/src')).toEqual([
     '/usr/local/bin/node',

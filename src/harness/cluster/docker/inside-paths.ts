@@ -1,19 +1,19 @@
-/** Paths in the image, and how commands of this machine are translated to them. */
+/** Defines the paths in the image and translates local commands to use them. */
 import { relative, sep } from 'node:path';
 import { UserError } from '../../../base/user-error.ts';
 
 export const INSIDE = {
   node: '/usr/local/bin/node',
-  /** This program's sources, or what was built of them. */
+  /** The directory with the compiled hermes code. */
   source: '/opt/hermes/src',
   data: '/data',
-  /** What is written here comes out of the container, to the docker client that is attached. */
+  /** Data written to this path reaches the attached `docker` client. */
   output: '/dev/stdout',
 } as const;
 
 /**
- * The path in the image of one of hermes's own files, which are JavaScript there; undefined: it is another file.
- * `source`: the folder of this machine that is `INSIDE.source` in the image.
+ * Maps a hermes source file to its JavaScript copy in the image. Returns undefined if the path is outside `source`, the
+ * local directory that corresponds to `INSIDE.source`.
  */
 export function insidePath(path: string, source: string): string | undefined {
   const inner = relative(source, path);
@@ -22,8 +22,8 @@ export function insidePath(path: string, source: string): string | undefined {
 }
 
 /**
- * Translates a command of this machine for the image: to the image's Node, to its copies of hermes's files, and from
- * `appendsTo` to the container's output. Throws a `UserError` on any other program, which our image does not have.
+ * Translates a local Node command for the image. It maps the Node binary and the hermes files, and replaces `appendsTo`
+ * with the container's stdout. Throws a `UserError` for any other program.
  */
 export function insideCommand(
   argv: readonly string[],
@@ -33,8 +33,8 @@ export function insideCommand(
   const [command = '', ...args] = argv;
   if (command !== process.execPath) {
     throw new UserError(
-      `the image of hermes has no program ${command}.`,
-      'In containers run our own replicas; for another system use --runtime process or netns.',
+      `the hermes image does not contain ${command}.`,
+      'This image runs only the built-in store. For other systems, use --runtime process or netns.',
     );
   }
   const inside = (arg: string): string =>

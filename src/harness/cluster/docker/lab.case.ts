@@ -1,6 +1,4 @@
-/**
- * What the tests of containers share: a cluster in them, and looking at it from outside.
- */
+/** Shared helpers for the tests of Docker clusters. */
 import { randomUUID } from 'node:crypto';
 import type { NodeName, Outcome } from '../../../base/operation.ts';
 import type { Fault, FaultReport } from '../../nemesis/fault.ts';
@@ -11,12 +9,12 @@ import type { DockerSettings } from './docker-settings.ts';
 
 export const NODES = ['n1', 'n2', 'n3'] as const;
 
-/** A name that no other cluster has. */
+/** Returns a unique cluster name. */
 export function freshName(): string {
   return `t-${randomUUID().slice(0, 8)}`;
 }
 
-/** Opens three replicas in containers. */
+/** Starts three replicas in containers. */
 export function openContainers(
   name: string,
   settings: DockerSettings = {},
@@ -36,7 +34,7 @@ export function openContainers(
   );
 }
 
-/** One operation on one node, over a session of its own. */
+/** Runs one operation on a node in a new session. */
 export function once(
   system: System,
   node: NodeName,
@@ -54,7 +52,7 @@ export function once(
   });
 }
 
-/** Writes on a node until one is acknowledged; false: none was within ten seconds. */
+/** Retries a write on the node until it is acknowledged. Returns false after ten seconds. */
 export async function serves(system: System, node: NodeName): Promise<boolean> {
   const end = performance.now() + 10_000;
   while (performance.now() < end) {

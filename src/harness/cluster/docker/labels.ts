@@ -1,19 +1,19 @@
 /**
- * Labels of everything that hermes makes on an engine. By them a cluster is removed, and the remains of a dead one
- * are found.
+ * The labels on every Docker resource that hermes creates. They are used to remove a cluster and to find the leftovers
+ * of a crashed one.
  */
 
 export const LABEL = {
-  /** The cluster's name; on containers, networks, volumes. */
+  /** The cluster's name. It is set on containers, networks and volumes. */
   cluster: 'hermes.cluster',
-  /** Random, and new each time that a cluster is opened. */
+  /** A random id that is unique to each start of a cluster. */
   id: 'hermes.id',
-  /** Node's name, or `hub`. */
+  /** The node's name, or `hub`. */
   node: 'hermes.node',
-  /** The cluster's state folder, and the name of the machine that has it (`host`). */
+  /** The cluster's state directory. `host` names the machine that it is on. */
   dir: 'hermes.dir',
   host: 'hermes.host',
-  /** On images: `base`, `program` or `system`. */
+  /** The kind of image: `base`, `program` or `system`. */
   image: 'hermes.image',
 } as const;
 

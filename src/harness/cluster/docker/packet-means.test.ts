@@ -27,7 +27,7 @@ afterEach(() => {
   rmSync(cache, { recursive: true });
 });
 
-/** Returns an engine on which `means` has just been measured. */
+/** Returns an engine whose cached probe result is `means`. */
 async function measured(means: PacketMeans): Promise<Engine> {
   const step: Engine['step'] = async (_doing, [command]) =>
     command === 'run' ? JSON.stringify(means) : 'id kernel';
@@ -36,7 +36,7 @@ async function measured(means: PacketMeans): Promise<Engine> {
   return engine;
 }
 
-test('a result in which every fault works does not expire', async () => {
+test('caches a result indefinitely if every fault works', async () => {
   const engine = await measured(ALL);
   vi.setSystemTime(Date.now() + HOUR_MS);
   expect(await knownPacketMeans(engine, 0)).toEqual(ALL);

@@ -1,6 +1,6 @@
 /**
- * Which faults on packets work on an engine. This is measured in a container of its own. If everything works, the
- * result is cached for as long as the engine's kernel and our image are the same.
+ * Probes which packet faults work on an engine, in a throwaway container. If all of them work, the result is cached
+ * until the engine's kernel or the base image changes.
  */
 import { createHash } from 'node:crypto';
 import { readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
@@ -12,24 +12,24 @@ import { INSIDE } from './inside-paths.ts';
 import type { PacketMeans } from './inside/measure.ts';
 
 const MEASURE_WITHIN_MS = 30_000;
-/** Raise it when what is measured changes. */
+/** Increment this when the probe changes. */
 const MEASURE = 1;
 /** A missing kernel module can be installed at any time, so a result that lacks a fault expires. */
 const INCOMPLETE_TTL_MS = 60_000;
 
-/** Measures, and keeps the result. Throws a `UserError` where no container runs. */
+/** Runs the probe and caches the result. Throws a `UserError` if no container can run. */
 export async function measurePacketMeans(
   engine: Engine,
   image: string,
   onStep: (text: string) => void,
 ): Promise<PacketMeans> {
-  onStep('network: trying what faults the engine can do');
+  onStep('network: probing which faults the engine supports');
   const said = await engine.step('run a container', runArgs(image), {
     input: `${JSON.stringify({ command: INSIDE.node, args: [ENTRY] })}\n`,
     timeoutMs: MEASURE_WITHIN_MS,
   });
   const means = JSON.parse(said) as PacketMeans;
-  // Not kept: the user may mend this, and then it is measured again.
+  // This result is not cached, so that the probe runs again once the user has fixed the problem.
   if (means.drop !== true) return means;
   const file = await fileFor(engine);
   writeFileSync(`${file}.${process.pid}`, said);
@@ -53,7 +53,7 @@ export async function knownPacketMeans(
 
 async function fileFor(engine: Engine): Promise<string> {
   const which = '{{.ID}} {{.KernelVersion}}';
-  const said = await engine.step('describe itself', ['info', '--format', which]);
+  const said = await engine.step('report its kernel version', ['info', '--format', which]);
   const key = createHash('sha256')
     .update(`${MEASURE} ${said.trim()} ${baseTag()}`)
     .digest('hex')
@@ -61,7 +61,7 @@ async function fileFor(engine: Engine): Promise<string> {
   return join(cacheFolder(), `packets-${key}.json`);
 }
 
-/** The same rights as a node's container. */
+/** Returns the `docker run` arguments of the probe, which has the same privileges as a node's container. */
 function runArgs(image: string): string[] {
   return [
     ...['run', '--rm', '--interactive', '--network', 'none', '--user', '0:0', '--read-only'],
@@ -70,7 +70,7 @@ function runArgs(image: string): string[] {
   ];
 }
 
-const ENTRY = `${INSIDE.source}/cluster/docker/inside/measure.js`;
+const ENTRY = `${INSIDE.source}/harness/cluster/docker/inside/measure.js`;
 
 function read(file: string): PacketMeans | undefined {
   try {

@@ -1,24 +1,23 @@
 /**
- * Podman can be installed under docker's name, and understands most of its commands. Other things that a cluster
- * needs work differently (storing an image made of a container, the errors when something is missing). So Podman is
- * refused before anything has begun.
+ * Podman can be installed as `docker` and accepts most of its commands, but it differs in ways that matter here, such
+ * as committing a container and the errors for missing objects. It is therefore rejected up front.
  */
 import { UserError } from '../../../base/user-error.ts';
 import { tool } from '../netns/tool.ts';
 
-/** Throws a `UserError` if the program named docker is Podman. */
+/** Throws a `UserError` if the `docker` command is Podman. */
 export async function refusePodman(): Promise<void> {
   const said = await tool(['docker', '--version']).catch(() => '');
   if (/podman/i.test(said))
-    throw refusal('the program "docker" on this machine is Podman, on which no cluster runs.', '');
+    throw refusal('the "docker" command on this machine is Podman, which is not supported.', '');
 }
 
-/** Throws a `UserError` if the engine is Podman. `parts`: its components, as `docker version` names them. */
+/** Throws a `UserError` if the components that `docker version` lists show that the engine is Podman. */
 export function refusePodmanEngine(parts: string, url: string): void {
   if (/podman/i.test(parts))
     throw refusal(
-      `the engine at ${url} is Podman, on which no cluster runs.`,
-      'name another with --docker-host, ',
+      `the engine at ${url} is Podman, which is not supported.`,
+      'select another engine with --docker-host, ',
     );
 }
 

@@ -1,6 +1,6 @@
 /**
- * For `hermes doctor`: which Docker engine there is, and what hermes has on it. It builds no image, so it can
- * report which faults on packets work only after a cluster was opened there.
+ * Inspects the Docker engine for `hermes doctor`. It builds no image, so it can report the supported packet faults only
+ * after a cluster has run on the engine.
  */
 import { connect } from 'node:net';
 import { hostname } from 'node:os';
@@ -15,21 +15,24 @@ import { knownPacketMeans, measurePacketMeans } from './packet-means.ts';
 import { findClusters, type Found } from './remains.ts';
 
 export interface DockerProbe {
-  /** Why no cluster can be opened on an engine; undefined: one can. */
+  /** The problem that prevents Docker clusters from running, if any. */
   readonly trouble: Trouble | undefined;
-  /** `20.10.24, linux/amd64, at unix:///var/run/docker.sock`; '' where none answers. */
+  /**
+   * A description such as `20.10.24, linux/amd64, at unix:///var/run/docker.sock`. It is empty if the engine is
+   * unreachable.
+   */
   readonly engine: string;
-  /** The image of this program is there; else the first run makes it. */
+  /** Whether the current hermes image exists. Otherwise the first run builds it. */
   readonly imageReady: boolean;
-  /** Images of older versions of this program that nothing needs. */
+  /** The unused images of older hermes versions. */
   readonly oldImages: readonly string[];
-  /** Which faults on packets work; undefined: nobody has tried yet. */
+  /** The supported packet faults, or undefined if they have not been probed yet. */
   readonly packets: PacketMeans | undefined;
-  /** Clusters of this machine whose holder is gone, and what they left. */
+  /** The leftovers of clusters from this machine whose supervisor has exited. */
   readonly dead: readonly Found[];
 }
 
-/** An engine that takes longer counts as not reachable. */
+/** An engine that takes longer to respond is considered unreachable. */
 const ANSWER_WITHIN_MS = 2_000;
 
 /**
@@ -70,7 +73,7 @@ const NOTHING: Omit<DockerProbe, 'trouble'> = {
   dead: [],
 };
 
-/** Clusters that were opened from this machine, and whose holder no longer answers. Throws `EngineFailed`. */
+/** Returns the clusters started from this machine whose supervisor no longer responds. Throws `EngineError`. */
 export async function deadClusters(engine: Engine): Promise<Found[]> {
   const found = (await findClusters(engine)).filter(({ host }) => host === hostname());
   const alive = await Promise.all(found.map(({ dir }) => answers(FILES.control(dir))));
@@ -85,7 +88,7 @@ function answers(socket: string): Promise<boolean> {
       resolve(answered);
     };
     line.once('connect', () => end(true));
-    // The socket belongs to another user: their cluster counts as alive.
+    // A socket that belongs to another user is assumed to be alive.
     line.once('error', ({ code }: NodeJS.ErrnoException) =>
       end(code === 'EACCES' || code === 'EPERM'),
     );

@@ -1,11 +1,11 @@
-/** Removes what a cluster has on an engine, and finds what dead clusters left there: by labels, never by names. */
+/** Finds and removes a cluster's resources on an engine. Resources are always selected by label, never by name. */
 import { within } from '../../../base/within.ts';
 import type { Engine } from './engine.ts';
 import { LABEL } from './labels.ts';
 
 /**
- * Removes all containers, networks and volumes with a label (`name` or `name=value`). Returns what could
- * not be removed.
+ * Removes all containers, networks and volumes with a label (`name` or `name=value`). Returns the errors of failed
+ * removals.
  */
 export async function removeAll(engine: Engine, label: string): Promise<string[]> {
   const filter = ['--filter', `label=${label}`];
@@ -32,21 +32,21 @@ export async function removeAll(engine: Engine, label: string): Promise<string[]
   return left;
 }
 
-/** Time limit for a search, in ms: nobody waits long for an engine that may be far away. */
+/** The timeout is short, so that an unreachable remote engine does not stall the command. */
 const FOUND_WITHIN_MS = 5_000;
 
-/** A cluster that has something on an engine. */
+/** A cluster that has resources on an engine. */
 export interface Found {
   readonly id: string;
   readonly name: string;
-  /** Its state folder, and the machine where that is. */
+  /** The cluster's state directory. `host` names the machine that it is on. */
   readonly dir: string;
   readonly host: string;
-  /** `container hermes-default-n1`, … */
+  /** The cluster's resources, such as `container hermes-default-n1`. */
   readonly objects: readonly string[];
 }
 
-/** Every cluster of anybody that has something on the engine. Throws `EngineFailed`. */
+/** Returns every cluster that has resources on the engine, regardless of its owner. Throws `EngineError`. */
 export async function findClusters(engine: Engine): Promise<Found[]> {
   const filter = ['--filter', `label=${LABEL.id}`];
   const labels = [LABEL.id, LABEL.cluster, LABEL.dir, LABEL.host].map((l) => `{{.Label "${l}"}}`);

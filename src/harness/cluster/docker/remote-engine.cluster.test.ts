@@ -26,7 +26,8 @@ describe.skipIf(trouble !== undefined)(`an engine on another host${why}`, () => 
       const [n1] = (await listClusters())[0]?.nodes ?? [];
       const { host, port } = n1?.listen ?? { host: '', port: 0 };
       expect(n1?.host).toBe('127.0.0.1');
-      // The first two are controls: the replica listens, and the neighbour is connected to the engine's machine.
+      // The first two are controls: they show that the replica is listening and that the neighbour can reach the
+      // engine's host.
       const reached = await Promise.all([
         second.reaches('engine', host, port),
         second.reaches('neighbour', new URL(second.url).hostname, Number(new URL(second.url).port)),

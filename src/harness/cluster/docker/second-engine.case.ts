@@ -1,6 +1,6 @@
 /**
- * A second engine on this machine, as far away as one on another machine: in a network namespace of its
- * own, reached by TCP at an address of its own, with its own data and rules. Needs root and dockerd.
+ * Starts a second Docker engine that behaves like a remote one. It runs in its own network namespace with its own data
+ * and firewall rules, and is reached over TCP. It requires root and dockerd.
  */
 import { spawn } from 'node:child_process';
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
@@ -9,11 +9,11 @@ import { join } from 'node:path';
 import { findTool, tool, toolPath } from '../netns/tool.ts';
 import { Engine } from './engine.ts';
 
-/** Outside of what clusters of any kind use. */
+/** This subnet is outside the ranges that clusters use. */
 const HOST = '10.218.7.1';
 const ENGINE = '10.218.7.2';
 const PORT = 2375;
-/** The two ends of the link between the engine's machine and its neighbour. */
+/** The two ends of the link between the engine's host and its neighbour. */
 const [ROUTER, NEIGHBOUR] = ['10.218.7.5', '10.218.7.6'];
 const UP_WITHIN_MS = 30_000;
 const DOWN_WITHIN_MS = 10_000;
@@ -21,15 +21,15 @@ const DOWN_WITHIN_MS = 10_000;
 export interface SecondEngine {
   readonly url: string;
   readonly engine: Engine;
-  /** The address of the engine's machine on its neighbour's network. */
+  /** The address of the engine's host on its neighbour's network. */
   readonly host: string;
-  /** Tries a TCP connection from the engine's machine, or from a neighbour that uses that machine as its router. */
+  /** Attempts a TCP connection from the engine's host, or from a neighbour that routes through it. */
   reaches(from: 'engine' | 'neighbour', host: string, port: number): Promise<boolean>;
-  /** Idempotent: ends it and removes all that it had. */
+  /** Stops the engine and removes its data. It is safe to call this more than once. */
   stop(): Promise<void>;
 }
 
-/** Why there can be none here; undefined: there can. */
+/** Returns the reason why a second engine cannot run here, if any. */
 export function noSecondEngine(): string | undefined {
   if (process.platform !== 'linux' || userInfo().uid !== 0) return 'needs root on Linux';
   return findTool('dockerd') === undefined ? 'needs dockerd' : undefined;
@@ -58,7 +58,7 @@ export async function startSecondEngine(): Promise<SecondEngine> {
   const daemon = spawn(inside[0] as string, [...inside.slice(1), 'dockerd', ...flags], {
     detached: true,
     stdio: ['ignore', log, log],
-    // Not the tests' own: what has their state folder is looked for as a remainder.
+    // The daemon must not inherit HERMES_STATE, or the tests would count it as a leftover process.
     env: { PATH: toolPath() },
   });
   closeSync(log);
@@ -98,7 +98,9 @@ export async function startSecondEngine(): Promise<SecondEngine> {
   }
 }
 
-/** Gives the engine's namespace a neighbour, and makes it forward packets as a router without a firewall does. */
+/**
+ * Adds a neighbour to the engine's namespace, and makes the namespace forward packets like a router without a firewall.
+ */
 async function addNeighbour(name: string): Promise<void> {
   const script = `set -e
 ip netns add ${name}n

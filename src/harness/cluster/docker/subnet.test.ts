@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { Subnet } from '../netns/addresses.ts';
 import { freeSubnets } from './subnet.ts';
 
-test('a node, its double in the hub, and what belongs to nobody', () => {
+test('assigns addresses to nodes, their proxies and the gateway', () => {
   const subnet = new Subnet('10.219.44');
   expect(subnet.cidr).toBe('10.219.44.0/24');
   expect(subnet.node('n1')).toBe('10.219.44.1');
@@ -14,7 +14,7 @@ test('a node, its double in the hub, and what belongs to nobody', () => {
   expect(() => subnet.node('hub')).toThrow(RangeError);
 });
 
-test('nothing that overlaps a network of the engine is free', () => {
+test('excludes subnets that overlap an existing network', () => {
   expect(freeSubnets([], 0)).toHaveLength(240);
   const cidrs = (taken: string[]): string[] => freeSubnets(taken, 0).map(({ cidr }) => cidr);
   expect(cidrs(['10.219.16.0/24'])[0]).toBe('10.219.17.0/24');
@@ -23,7 +23,7 @@ test('nothing that overlaps a network of the engine is free', () => {
   expect(cidrs(['10.0.0.0/8'])).toEqual([]);
 });
 
-test('two that look at once start at different ones', () => {
+test('starts at different subnets for different offsets', () => {
   expect(freeSubnets([], 1)[0]?.cidr).toBe('10.219.17.0/24');
   expect(freeSubnets([], 239)[1]?.cidr).toBe('10.219.16.0/24');
 });

@@ -1,4 +1,4 @@
-/** The subnets of clusters in containers, from 10.219.16.0 to 10.219.255.0. */
+/** Allocates the subnets of Docker clusters from the range 10.219.16.0 to 10.219.255.0. */
 import { BlockList, isIPv4 } from 'node:net';
 import { Subnet } from '../netns/addresses.ts';
 
@@ -7,8 +7,8 @@ const FIRST = 16;
 const LAST = 255;
 
 /**
- * Subnets that overlap none of those in use. The first one depends on `start`: with random numbers, two clusters that
- * are opened at once seldom want the same. `taken`: CIDRs of the engine's networks.
+ * Returns the subnets that overlap none of the CIDRs in `taken`. `start` rotates the list, so that with random offsets
+ * two clusters that start at once rarely pick the same subnet.
  */
 export function freeSubnets(taken: readonly string[], start: number): Subnet[] {
   const count = LAST - FIRST + 1;

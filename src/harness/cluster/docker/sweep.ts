@@ -1,17 +1,17 @@
-/** Removes what dead clusters left on the engine, if even their `EngineGuard` was killed. */
+/** Removes the resources that crashed clusters left on the engine when their `EngineWatchdog` was killed too. */
 import { findTool } from '../netns/tool.ts';
 import { engineOf } from './engine.ts';
 import { LABEL } from './labels.ts';
 import { deadClusters } from './probe.ts';
 import { type Found, removeAll } from './remains.ts';
 
-/** A cluster that was removed, and what is left of it. */
+/** A cluster that was cleaned up, with anything that could not be removed. */
 export interface Swept {
   readonly name: string;
   readonly left: readonly string[];
 }
 
-/** `which`: chooses among the dead clusters that were opened from this machine. Never throws. */
+/** Cleans up the dead clusters from this machine that match `filter`. It never throws. */
 export async function sweepDead(which: (cluster: Found) => boolean): Promise<Swept[]> {
   if (findTool('docker') === undefined) return [];
   try {
@@ -24,7 +24,7 @@ export async function sweepDead(which: (cluster: Found) => boolean): Promise<Swe
       })),
     );
   } catch {
-    // No engine answers: nothing of ours runs there.
+    // If the engine is unreachable, there is nothing to clean up.
     return [];
   }
 }

@@ -15,7 +15,7 @@ async function listen(onSocket: (socket: Socket) => void): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-/** Opens a tunnel to a port. Returns a function that connects through it, and the stream that carries it back. */
+/** Opens a tunnel to a port. Returns a function that connects through it, and the stream of the return direction. */
 async function tunnelTo(port: number): Promise<{ dial: () => Socket; back: PassThrough }> {
   const [forth, back] = [new PassThrough(), new PassThrough()];
   void serveTunnel(forth, back);
@@ -29,7 +29,7 @@ async function tunnelTo(port: number): Promise<{ dial: () => Socket; back: PassT
 const closed = (socket: Socket): Promise<unknown> =>
   new Promise((resolve) => socket.resume().once('close', resolve));
 
-test('a large response arrives whole before the close, while another connection is stalled', async () => {
+test('delivers a large response in full before closing, while another connection is stalled', async () => {
   const bytes = randomBytes(4 << 20);
   const { dial } = await tunnelTo(await listen((socket) => socket.end(bytes)));
   const stalled = dial().pause();
@@ -37,7 +37,7 @@ test('a large response arrives whole before the close, while another connection 
   stalled.destroy();
 });
 
-test('a refused connection closes the client', async () => {
+test('closes the client if the connection is refused', async () => {
   const server = createServer();
   await once(server.listen(0, HOST), 'listening');
   const { port } = server.address() as AddressInfo;
@@ -46,7 +46,7 @@ test('a refused connection closes the client', async () => {
   expect(await buffer(dial())).toHaveLength(0);
 });
 
-test('the tunnel survives more client resets than HTTP/2 allows, and closes their connections', async () => {
+test('survives more client resets than HTTP/2 allows, and closes their connections', async () => {
   let open = 0;
   const port = await listen((socket) => {
     open++;
@@ -67,7 +67,7 @@ test('the tunnel survives more client resets than HTTP/2 allows, and closes thei
   await expect.poll(() => open, { timeout: 20_000 }).toBe(0);
 });
 
-test('a broken tunnel closes current and later clients', async () => {
+test('closes current and future clients when the tunnel breaks', async () => {
   const { dial, back } = await tunnelTo(await listen((socket) => socket.write('x')));
   const client = dial();
   await once(client, 'data');

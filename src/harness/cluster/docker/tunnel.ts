@@ -14,7 +14,7 @@ import type { Address } from '../testbed/network.ts';
 /** The default of 10 MB would reject new connections while a few hundred others have data queued. */
 const OPTIONS = { maxSessionMemory: 1_024 } as const;
 
-/** The end of the tunnel at which clients connect. */
+/** The client end of the tunnel. */
 export class Tunnel {
   readonly #session: ClientHttp2Session;
 
@@ -33,7 +33,7 @@ export class Tunnel {
     });
   }
 
-  /** Joins `client` to an address on the other side. Closes `client` if that address refuses the connection. */
+  /** Connects `client` to an address on the other side. Closes `client` if the connection is refused. */
   forward(client: Socket, { host, port }: Address): void {
     if (this.#session.destroyed || this.#session.closed) return void client.destroy();
     join(client, this.#session.request({ ':method': 'CONNECT', ':authority': `${host}:${port}` }));
@@ -57,8 +57,8 @@ export function serveTunnel(readable: Readable, writable: Writable): Promise<voi
 }
 
 /**
- * Both sides always end a stream and never reset it. HTTP/2 servers treat many resets as an attack and close the
- * session, and clients that time out under faults would cause that many.
+ * Pipes a socket and a stream into each other. Streams are always ended, never reset: HTTP/2 servers treat frequent
+ * resets as an attack and close the session, and client timeouts under faults would trigger that.
  */
 function join(socket: Socket, stream: Duplex): void {
   socket.on('error', () => {});

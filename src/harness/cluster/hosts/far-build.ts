@@ -1,4 +1,4 @@
-/** Makes sure that all hosts have the same build of another system's program, at the same path. */
+/** Verifies that all hosts have the same build of an external system at the same path. */
 import { UserError } from '../../../base/user-error.ts';
 import type { Target } from '../../target.ts';
 import type { Build } from '../../target/find-program.ts';
@@ -9,8 +9,8 @@ import { runSsh } from './run-ssh.ts';
 import { buildLine } from './shell-lines.ts';
 
 /**
- * Returns this build. `bin`: path of the program on the hosts, instead of the installed one. Throws a `UserError`
- * that names a host that lacks the program or has another build. Undefined: the target names no programs.
+ * Returns the build that all hosts share, or undefined if the target needs no programs. `bin` overrides the installed
+ * program with a path on the hosts. Throws a `UserError` if a host lacks the program or has a different build.
  */
 export async function buildOnHosts(
   names: readonly string[],
@@ -26,7 +26,7 @@ export async function buildOnHosts(
   if (first === undefined || other < 0) return first;
   throw new UserError(
     `${names[0]} and ${names[other]} have different builds of ${target.name}: ${text(first)} and ${text(builds[other])}.`,
-    'Install the same on all hosts, or name one that is everywhere: --bin PATH.',
+    'Install the same build on all hosts, or use --bin PATH to select one that they all have.',
   );
 }
 

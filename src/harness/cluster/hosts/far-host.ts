@@ -1,19 +1,21 @@
-/** What is known of another machine. */
 import type { IptablesName } from '../netns/fault-rules.ts';
 import type { Privilege } from '../netns/unshare.ts';
 
-/** A machine on which nodes run: reached by the user's own `ssh`, with Node and this program on it. JSON-able. */
+/**
+ * A remote machine that runs nodes. It is reached through the user's `ssh` and has Node and hermes installed. The value
+ * is JSON-serializable.
+ */
 export interface FarHost {
-  /** As the user's ssh configuration has it. */
+  /** The host's name in the user's SSH configuration. */
   readonly name: string;
-  /** Path of Node there. */
+  /** The path of Node on the host. */
   readonly node: string;
-  /** Folder there that has the files of `programFiles`: it stands for `/` in their paths. */
+  /** The directory on the host that is the root of the files from `programFiles`. */
   readonly program: string;
-  /** How nodes there get a network of their own; absent: they are plain processes. */
+  /** How network namespaces are created on the host. If it is omitted, nodes run as plain processes. */
   readonly netns?: {
     readonly privilege: Privilege;
-    /** True: by `sudo -n`, which the user may use there. */
+    /** Whether namespaces are created through `sudo -n`. */
     readonly sudo: boolean;
     readonly iptables: IptablesName;
   };

@@ -1,6 +1,6 @@
 /**
- * The connection to one host. It is an ssh connection of our own, which carries the calls to the agent there and
- * every connection from and to the host's nodes. When it ends, the agent and all programs there end.
+ * Manages the SSH connection to one host. It carries the calls to the host's agent and all traffic to and from the
+ * host's nodes. When it closes, the agent and all of its processes exit.
  */
 import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
@@ -24,25 +24,25 @@ const OPEN_WITHIN_MS = 20_000;
 const BEAT_MS = 5_000;
 
 /**
- * Makes the connection to which one that comes from a host is forwarded. `by`: address of the program there that
- * dialled.
+ * Opens the local connection to which a connection from a host is forwarded. `source` is the address of the remote
+ * process that connected.
  */
 export type Way = (by: string | undefined) => Socket;
 
 export interface LineOptions {
-  /** Folder of this machine for the ends of the tunnel. */
+  /** The local directory for the tunnel's sockets. */
   readonly dir: string;
-  /** By the label with which a connection begins. */
+  /** The routes of incoming connections, keyed by the label that each connection sends first. */
   readonly ways: ReadonlyMap<string, Way>;
   readonly onEvent: (event: AgentEvent) => void;
-  /** Called when the host is gone, and with it everything that ran there. */
+  /** Called when the host is lost, together with everything that ran on it. */
   readonly onGone: (why: string) => void;
   readonly onGroup: OnGroup;
 }
 
 export class HostLine {
   readonly host: FarHost;
-  /** The cluster's folder on the host. */
+  /** The cluster's directory on the host. */
   readonly folder = `/tmp/hermes-host-${randomBytes(6).toString('hex')}`;
   readonly #options: LineOptions;
   readonly #ssh: SshProcess;
@@ -65,7 +65,7 @@ export class HostLine {
     this.#ssh = new SshProcess(command, options.onGroup);
   }
 
-  /** Throws a `UserError` that says what is wrong with the host. */
+  /** Connects to the host. Throws a `UserError` that describes the failure. */
   static async open(host: FarHost, options: LineOptions): Promise<HostLine> {
     const line = new HostLine(host, options);
     try {
@@ -81,23 +81,24 @@ export class HostLine {
     return this.#rpc === undefined;
   }
 
-  /** Rejects with the agent's error, or where the host is gone. */
+  /** Calls the agent. Rejects with the agent's error, or if the host is lost. */
   call<K extends keyof AgentCalls>(
     op: K,
     args: AgentCalls[K]['args'],
   ): Promise<AgentCalls[K]['result']> {
-    if (this.#rpc === undefined) return Promise.reject(new Error(`${this.host.name} is gone`));
+    if (this.#rpc === undefined)
+      return Promise.reject(new Error(`the connection to ${this.host.name} was lost`));
     return this.#rpc.call(op, args);
   }
 
-  /** Connects to an address, as seen from the host. */
+  /** Connects to an address from the host. */
   dial(way: WayDown): Socket {
     const socket = connect(this.#socket('in'));
     writeLabel(socket, way);
     return socket;
   }
 
-  /** Ends the agent and all that it started. Idempotent. */
+  /** Stops the agent and everything that it started. It is safe to call this more than once. */
   async close(): Promise<void> {
     this.#closed = true;
     clearInterval(this.#beats);
@@ -108,7 +109,7 @@ export class HostLine {
     for (const end of ['up', 'in'] as const) rmSync(this.#socket(end), { force: true });
   }
 
-  /** A short name: the path of a socket has a limit. */
+  /** The name is kept short because the length of a socket path is limited. */
   #socket(end: 'up' | 'in'): string {
     return join(this.#options.dir, `${this.folder.slice(-4)}.${end}`);
   }
@@ -117,7 +118,7 @@ export class HostLine {
     const failed = this.#ssh.ended.then((how) => {
       throw how === undefined ? noSsh() : this.#trouble(how);
     });
-    const late = (): Error => this.#trouble('nothing came back');
+    const late = (): Error => this.#trouble('no response');
     this.#rpc = await inTime(OPEN_WITHIN_MS, Promise.race([this.#agent.promise, failed]), late);
     this.#rpc.onEvent = (event) => this.#options.onEvent(event as AgentEvent);
     this.#beats = setInterval(() => void this.call('beat', {}).catch(() => {}), BEAT_MS);
@@ -126,14 +127,14 @@ export class HostLine {
 
   #trouble(how: string): UserError {
     if (
-      !/no way back to the machine|forwarding failed|administratively prohibited/.test(
+      !/cannot connect back to the controlling machine|forwarding failed|administratively prohibited/.test(
         this.#ssh.said,
       )
     )
       return sshTrouble(this.host.name, this.#ssh.said, how);
     return new UserError(
-      `the sshd of ${this.host.name} forwards no sockets.`,
-      'Its sshd_config must not forbid it: AllowStreamLocalForwarding yes, DisableForwarding no.',
+      `the sshd on ${this.host.name} does not allow socket forwarding.`,
+      'Set "AllowStreamLocalForwarding yes" and "DisableForwarding no" in its sshd_config.',
     );
   }
 
@@ -144,7 +145,7 @@ export class HostLine {
     this.#ssh.kill();
     void this.#ssh.ended.then(() => {
       const why = this.#ssh.said.trim().split('\n').at(-1) ?? '';
-      this.#options.onGone(why === '' ? 'the connection ended' : why.trim());
+      this.#options.onGone(why === '' ? 'the connection closed' : why.trim());
     });
   }
 

@@ -1,22 +1,22 @@
 import { expect, test } from 'vitest';
 import { hostNames, refuseHosts } from './host-names.ts';
 
-test('names with commas, whatever ssh takes', () => {
+test('parses a comma-separated list of SSH destinations', () => {
   expect(hostNames('m1')).toEqual(['m1']);
   expect(hostNames('m1, me@db-2.example ,10.0.0.3')).toEqual(['m1', 'me@db-2.example', '10.0.0.3']);
 });
 
 test.each([
-  ['m1,,m2', /"" is no name/],
-  ['', /"" is no name/],
+  ['m1,,m2', /"" is not a valid host name/],
+  ['', /"" is not a valid host name/],
   ['-oProxyCommand=x', /"-oProxyCommand=x" is no name/],
-  ['m1,m 2', /"m 2" is no name/],
-  ['m1,m2,m1', /m1 is there twice/],
-])('%s is refused', (text, why) => {
+  ['m1,m 2', /"m 2" is not a valid host name/],
+  ['m1,m2,m1', /m1 is listed twice/],
+])('rejects %s', (text, why) => {
   expect(() => hostNames(text)).toThrow(why);
 });
 
-test('a runtime that has none says so, only where some were named', () => {
+test('rejects hosts for a runtime that cannot use them', () => {
   expect(() => refuseHosts(undefined, 'docker')).not.toThrow();
-  expect(() => refuseHosts(['m1'], 'docker')).toThrow(/the runtime docker runs nothing there/);
+  expect(() => refuseHosts(['m1'], 'docker')).toThrow(/cannot be used with the docker runtime/);
 });

@@ -1,32 +1,32 @@
-/** `--hosts m1,m2,m3`: names of the user's own ssh configuration. */
+/** Parses `--hosts m1,m2,m3`, a list of destinations from the user's SSH configuration. */
 import { UserError } from '../../../base/user-error.ts';
 
-/** Throws a `UserError` on a name that no host can have. */
+/** Splits the list. Throws a `UserError` if a name is invalid or repeated. */
 export function hostNames(text: string): readonly string[] {
   const names = text.split(',').map((name) => name.trim());
-  // What begins with a dash would be an option of ssh.
+  // ssh would treat a name that begins with a dash as an option.
   const odd = names.find((name) => !/^[^-\s'"][^\s'"]*$/.test(name));
   if (odd !== undefined)
     throw new UserError(
-      `--hosts ${text}: "${odd}" is no name of a host.`,
-      'Name hosts as you do for ssh, with commas: --hosts m1,m2,m3.',
+      `Invalid --hosts "${text}": "${odd}" is not a valid host name.`,
+      'Separate SSH host names with commas: --hosts m1,m2,m3.',
     );
   const twice = names.find((name, i) => names.indexOf(name) !== i);
   if (twice !== undefined)
     throw new UserError(
-      `--hosts ${text}: ${twice} is there twice.`,
-      'Name each once: where there are more nodes than hosts, they share them.',
+      `Invalid --hosts "${text}": ${twice} is listed twice.`,
+      'List each host once. If there are more nodes than hosts, the nodes share them.',
     );
   return names;
 }
 
-/** Throws a `UserError` if hosts were named but the runtime cannot use any. */
+/** Throws a `UserError` if hosts are given. It is called for runtimes that cannot use them. */
 export function refuseHosts(hosts: readonly string[] | undefined, runtime: string): void {
   if (hosts === undefined) return;
   throw new UserError(
-    `--hosts: the runtime ${runtime} runs nothing there.`,
+    `--hosts cannot be used with the ${runtime} runtime.`,
     runtime === 'docker'
-      ? 'For containers on another machine name its engine: --docker-host ssh://NAME. Or leave out --runtime.'
-      : 'Leave out --runtime, or --hosts.',
+      ? 'To run containers on another machine, use --docker-host ssh://NAME. Otherwise, omit --runtime.'
+      : 'Omit either --runtime or --hosts.',
   );
 }

@@ -1,4 +1,6 @@
-/** One node's program on a host, driven through the agent there. Its log is written here, as it comes. */
+/**
+ * Controls one node's process on a remote host through the host's agent. The node's log is streamed to this machine.
+ */
 import { appendFileSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { NodeName } from '../../../base/operation.ts';
@@ -6,21 +8,21 @@ import type { Command, Exit, NodeHandle, ProcessState } from '../testbed/node-ha
 import type { HostLine } from './host-line.ts';
 
 export interface HostPlace {
-  /** The connection to its host, once there is one. */
+  /** Returns the connection to the node's host, once it is open. */
   line(): HostLine;
-  /** The node's data folder there. */
+  /** Returns the node's data directory on the host. */
   folder(): string;
 }
 
 export class HostNode implements NodeHandle {
   readonly node: NodeName;
-  /** Nothing of it runs on this machine. */
+  /** The node has no local process group. */
   readonly group = undefined;
   readonly #place: HostPlace;
   readonly #logFile: string;
   readonly #onExit: (exit: Exit) => void;
   state: ProcessState = 'down';
-  /** Process id on the host. */
+  /** The pid on the host. */
   pid: number | undefined;
   lost = false;
   gone = Promise.resolve();
@@ -39,7 +41,7 @@ export class HostNode implements NodeHandle {
   }
 
   async start(argv: readonly string[], program: Command): Promise<void> {
-    if (this.state !== 'down') throw new Error(`${this.node} runs already`);
+    if (this.state !== 'down') throw new Error(`${this.node} is already running`);
     this.gone = new Promise((resolve) => (this.#ended = resolve));
     this.state = 'running';
     try {
@@ -66,7 +68,7 @@ export class HostNode implements NodeHandle {
 
   async stop(graceMs: number): Promise<void> {
     if (this.state === 'down') return;
-    // If the host is gone, so is the program.
+    // If the host is lost, the process is gone too.
     await this.#place
       .line()
       .call('stop', { node: this.node, graceMs })
@@ -74,18 +76,18 @@ export class HostNode implements NodeHandle {
     this.#down();
   }
 
-  /** Adds to the log what the program wrote. */
+  /** Appends the process's output to the log. */
   wrote(text: string): void {
     appendFileSync(this.#logFile, text);
   }
 
-  /** Call when the program has ended without having been told to. */
+  /** Must be called when the process exits unexpectedly. */
   exited(exit: Exit): void {
     this.#down();
     this.#onExit(exit);
   }
 
-  /** Call when its host is gone for good. */
+  /** Must be called when the node's host is lost permanently. */
   lose(host: string, why: string): void {
     this.lost = true;
     this.exited({ node: this.node, code: null, signal: null, lost: host, log: [why] });

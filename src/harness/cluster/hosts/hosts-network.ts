@@ -1,8 +1,7 @@
 /**
- * The network of nodes on several hosts. The link proxies stay on this machine: each link goes from one host to its
- * proxy here, and from there to the other host, through the ssh connections to both. Where the hosts can give nodes
- * networks of their own, these have the same addresses as in the netns runtime, and faults on packets work in the
- * same way.
+ * The network of a cluster that spans several hosts. The link proxies stay on this machine, so each link runs from one
+ * host to its local proxy and on to the other host, through both SSH connections. If the hosts support network
+ * namespaces, nodes get the same addresses as in the netns runtime, and packet faults work the same way.
  */
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
@@ -23,9 +22,9 @@ import type { HostNode } from './host-node.ts';
 import type { AgentEvent } from './inside/agent-calls.ts';
 
 export interface HostsOptions {
-  /** Either all of them give their nodes networks of their own, or none does. */
+  /** Either all of the hosts use network namespaces or none does. */
   readonly hosts: readonly FarHost[];
-  /** The cluster's folder on this machine. */
+  /** The cluster's directory on this machine. */
   readonly dir: string;
   readonly onGroup: OnGroup;
 }
@@ -33,10 +32,10 @@ export interface HostsOptions {
 export class HostsNetwork implements Network {
   readonly kind = 'hosts';
   readonly packets: NodePackets | string;
-  /** The programs on the hosts, by node. */
+  /** The remote processes, by node. */
   readonly nodes = new Map<NodeName, HostNode>();
   readonly #options: HostsOptions;
-  /** True: nodes have networks of their own. */
+  /** Whether each node has its own network namespace. */
   readonly #own: boolean;
   readonly #ways = new Map<string, Way>();
   #lines: readonly HostLine[] = [];
@@ -49,7 +48,7 @@ export class HostsNetwork implements Network {
           addresses: (node) => NETNS.addresses(node),
           run: (node, argv, input = '') => this.#run(node, argv, input),
         })
-      : 'the connections between hosts carry no packets of one node alone';
+      : 'the connections between hosts cannot separate the packets of individual nodes';
   }
 
   async create(nodes: readonly NodeName[]): Promise<void> {
@@ -88,7 +87,7 @@ export class HostsNetwork implements Network {
     return undefined;
   }
 
-  /** Replaces the paths of Node and of hermes by those on the host. */
+  /** Replaces the paths of Node and hermes with their paths on the host. */
   command(node: NodeName, argv: readonly string[]): readonly string[] {
     const { host } = this.line(node);
     const there = argv.map((word) => {
@@ -145,14 +144,14 @@ export class HostsNetwork implements Network {
     return [];
   }
 
-  /** The connection to the host of a node. */
+  /** Returns the connection to a node's host. */
   line(node: NodeName): HostLine {
     const line = this.#lines[(nodeId(node) ?? 0) % this.#lines.length];
-    if (line === undefined) throw new Error('there are no hosts yet');
+    if (line === undefined) throw new Error('no hosts are connected yet');
     return line;
   }
 
-  /** The node's data folder on its host. */
+  /** Returns the node's data directory on its host. */
   folder(node: NodeName): string {
     return join(`${this.line(node).folder}.data`, node);
   }
@@ -168,7 +167,7 @@ export class HostsNetwork implements Network {
     );
   }
 
-  /** Runs a command in the network of a node. Does nothing if the host is gone. */
+  /** Runs a command in a node's network namespace. Does nothing if the host is lost. */
   async #run(node: NodeName, argv: readonly string[], input: string): Promise<string> {
     const line = this.line(node);
     if (line.gone) return '';

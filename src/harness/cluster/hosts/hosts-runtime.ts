@@ -1,4 +1,4 @@
-/** The runtimes of processes and namespaces, on other machines: `--hosts`. */
+/** Provides the process and netns runtimes on the remote hosts of `--hosts`. */
 import { recordOf } from '../../../base/record-of.ts';
 import { UserError } from '../../../base/user-error.ts';
 import type { Runtime } from '../../target.ts';
@@ -10,14 +10,14 @@ import { lookAtHosts, type Seen } from './look-at-hosts.ts';
 const WANTED = ['auto', 'process', 'netns'] as const;
 type Wanted = (typeof WANTED)[number];
 
-/** True: this runtime also works on other machines. */
+/** Returns whether the runtime supports remote hosts. */
 export function isForHosts(runtime: string): runtime is Wanted {
   return WANTED.some((each) => each === runtime);
 }
 
 /**
- * The runtime on these hosts. `auto`: nodes have networks of their own if every host can give them. Throws a
- * `UserError` that names the host if one does not answer, or cannot do what was asked for.
+ * Selects the runtime for these hosts. `auto` uses network namespaces if every host supports them. Throws a `UserError`
+ * if a host is unreachable or does not support the requested runtime.
  */
 export async function hostsRuntime(
   names: readonly string[],
@@ -28,21 +28,24 @@ export async function hostsRuntime(
   const [first] = lacking;
   if (wanted === 'netns' && first !== undefined)
     throw new UserError(
-      `${first.name} has no network namespaces for nodes: ${first.why}.`,
-      `On ${first.name}: ${first.mend} Or use --runtime process, which needs no rights there.`,
+      `${first.name} does not support network namespaces: ${first.why}.`,
+      `On ${first.name}: ${first.mend} Alternatively, use --runtime process, which needs no privileges.`,
     );
   if (wanted === 'process') return { runtime: runtimeOn(hosts, undefined, PLAIN), why: 'as asked' };
   if (first === undefined)
-    return { runtime: runtimeOn(hosts, packetsOfAll(hosts)), why: 'network namespaces work there' };
+    return {
+      runtime: runtimeOn(hosts, packetsOfAll(hosts)),
+      why: 'all hosts support network namespaces',
+    };
   const why = `no network namespaces on ${first.name}: ${first.why}`;
   return { runtime: runtimeOn(hosts, undefined, why), why };
 }
 
-/** Why no packets can be struck between plain processes on other machines. */
+/** The reason why packet faults are unavailable for plain processes on remote hosts. */
 const PLAIN =
-  'the connections between hosts have no packets of one node alone; --runtime netns has';
+  'the connections between hosts cannot separate the packets of individual nodes; use --runtime netns';
 
-/** `none`: why no packets can be struck. */
+/** @param noPacketsReason The reason why packet faults are unavailable, if they are. */
 function runtimeOn(seen: readonly Seen[], packets: Packets | undefined, none?: string): Runtime {
   const runtime = packets === undefined ? 'process' : 'netns';
   const hosts = seen.map(({ host: { netns, ...plain } }) => ({
@@ -64,7 +67,10 @@ function troubleOf({
   return trouble && { name: host.name, ...trouble };
 }
 
-/** Which faults on packets work on all hosts, or why one host cannot do them. */
+/**
+ * Returns the packet features that all hosts support, and for each of the others the reason from one host that lacks
+ * it.
+ */
 function packetsOfAll(hosts: readonly Seen[]): Packets {
   const each = hosts.flatMap(({ host: { name }, packets }) =>
     packets === undefined ? [] : [{ name, packets: packetsOf(packets) }],

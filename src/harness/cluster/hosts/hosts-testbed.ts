@@ -1,6 +1,6 @@
 /**
- * The testbed of a cluster on several hosts: like that of plain processes, but agents on the hosts run the
- * programs.
+ * Creates the testbed of a cluster on remote hosts. It works like the process testbed, except that an agent on each
+ * host runs the processes.
  */
 import type { TestbedConfig } from '../testbed/testbed.ts';
 import { LocalTestbed } from '../testbed/local-testbed.ts';

@@ -1,4 +1,4 @@
-/** Replicas on three machines made of namespaces, reached by ssh as a user's would be. */
+/** Runs replicas over SSH on three machines that are simulated with namespaces. */
 import { readdirSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
@@ -41,19 +41,22 @@ async function openOn(
   return runtime.open(target, settings, () => {}, new AbortController().signal);
 }
 
-/** Pids of what runs on the hosts, and of the tunnels to them; `text`: of those that name it, too. */
+/**
+ * Returns the pids of the processes on the hosts and of the tunnels to them, plus any whose command line contains
+ * `text`.
+ */
 function far(text = ''): number[] {
   const named = processesNaming(text);
   return processesNaming('/tmp/hermes-host-').filter((pid) => named.includes(pid));
 }
 
-/** What is still on these hosts, and of the tunnels to any. */
+/** Returns the files and processes left on these hosts, and any remaining tunnels. */
 function onHosts(hosts: readonly string[]): string[] {
   const files = hosts.flatMap((host) => readdirSync(join(machines.dir, host, 'tmp')));
   return [...files, ...far().map((pid) => `process ${pid}`)];
 }
 
-/** All links lose packets for a while: what that did. */
+/** Injects packet loss on all links for a while and returns the fault's report. */
 async function loseFor(system: System, ms: number): Promise<FaultReport> {
   const links = ['n1', 'n2', 'n3'].flatMap((from) =>
     ['n1', 'n2', 'n3'].filter((to) => to !== from).map((to): Link => [from, to]),
@@ -95,17 +98,17 @@ async function subject(): Promise<Subject> {
 conforms({
   name: 'hosts',
   open: subject,
-  skips: [{ test: 'loss of packets is counted', why: 'plain processes there have none to lose' }],
+  skips: [{ test: 'counts lost packets', why: 'plain processes there have none to lose' }],
   unavailable: why,
 });
 
 describe.skipIf(why !== undefined)(`hosts${why === undefined ? '' : ` (skipped: ${why})`}`, () => {
-  test('a program with notAsRoot has nothing of root on the host', async () => {
+  test('runs a program with notAsRoot without any root privileges on the host', async () => {
     await expectRootDropped((await runtimeOf('netns', { hosts: ['m1'] })).runtime);
     expect(onHosts(['m1'])).toEqual([]);
   });
 
-  test('plain processes and their forwarded ports listen on loopback alone', async () => {
+  test('binds plain processes and their forwarded ports only to loopback', async () => {
     const system = await openOn('process', ['m1', 'm2'], 'listeners');
     const listeners = ['m1', 'm2'].flatMap((host) =>
       machines.on(host, 'ss -Hltun').trim().split('\n'),
@@ -117,7 +120,7 @@ describe.skipIf(why !== undefined)(`hosts${why === undefined ? '' : ` (skipped: 
     expect(addresses.length).toBeGreaterThan(others.length);
   });
 
-  test('in networks of their own nodes lose packets, go with their host, and leave nothing there', async () => {
+  test('injects packet loss in namespaces, loses nodes with their host, and cleans up', async () => {
     const system = await openOn('netns', HOSTS, 'lost');
     const session = system.session('n1');
     await new Promise<void>((up) => session.onUp(up));
@@ -131,13 +134,13 @@ describe.skipIf(why !== undefined)(`hosts${why === undefined ? '' : ` (skipped: 
     expect(events).toEqual([expect.objectContaining({ type: 'exit', node: 'n3', lost: 'm3' })]);
     expect(await new Promise((done) => system.status('n1', done))).toBeDefined();
 
-    // Holder, guardian and ssh at once.
+    // Kill the supervisor, the watchdog and ssh at the same time.
     for (const pid of processesOf(state.root)) process.kill(pid, 'SIGKILL');
     expect(await eventually(() => onHosts(['m1', 'm2']).length === 0, 15_000)).toBe(true);
     await system.stop();
   });
 
-  test('the build of a foreign system is that of the hosts, or one of them lacks it', async () => {
+  test("uses the hosts' build of an external system and reports a host that lacks it", async () => {
     const needing = (program: string): Target => ({
       ...replicaTarget({ protocol: 'hermes' }),
       name: 'theirs',
@@ -152,7 +155,7 @@ describe.skipIf(why !== undefined)(`hosts${why === undefined ? '' : ` (skipped: 
     });
   });
 
-  test('doctor says what each can do, and what is wrong with the others', async () => {
+  test("reports each host's capabilities or problem in doctor", async () => {
     expect(await examineHosts(['m1', 'nobody'])).toEqual([
       expect.objectContaining({ name: 'm1', works: true }),
       expect.objectContaining({
@@ -163,7 +166,7 @@ describe.skipIf(why !== undefined)(`hosts${why === undefined ? '' : ` (skipped: 
     ]);
   });
 
-  test('a name that nothing has is told at once', async () => {
+  test('reports an unknown host immediately', async () => {
     await expect(runtimeOf('process', { hosts: ['nobody'] })).rejects.toThrow(/no host nobody/);
   });
 });

@@ -1,4 +1,4 @@
-/** The first line of a tunnelled connection says where it wants to go. */
+/** The first line of a tunnelled connection is a JSON label that names its destination. */
 import type { Socket } from 'node:net';
 
 const NEWLINE = 10;
@@ -7,7 +7,10 @@ export function writeLabel(socket: Socket, label: object): void {
   socket.write(`${JSON.stringify(label)}\n`);
 }
 
-/** Reads that line, and leaves what follows in the socket. Undefined: the connection ended before. */
+/**
+ * Reads the label and leaves the rest of the data in the socket. Resolves with undefined if the connection closes
+ * first.
+ */
 export function readLabel(socket: Socket): Promise<unknown> {
   return new Promise((resolve) => {
     const parts: Buffer[] = [];

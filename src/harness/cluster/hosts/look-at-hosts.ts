@@ -1,6 +1,6 @@
 /**
- * Finds out what the hosts of a cluster have, before anything starts. If hermes or Node is missing there, it is
- * copied to the host, once for each version.
+ * Probes a cluster's hosts before anything starts. If hermes or Node is missing on a host, it is copied there, once per
+ * version.
  */
 import { statSync } from 'node:fs';
 import { Readable } from 'node:stream';
@@ -14,15 +14,15 @@ import type { Looked } from './inside/look.ts';
 import { runSsh } from './run-ssh.ts';
 import { lookLine, takeLine } from './shell-lines.ts';
 
-/** A host, and which faults on packets work there; absent: that was not tried. */
+/** A host, with the result of its packet probe if one was requested. */
 export interface Seen {
   readonly host: FarHost;
   readonly packets?: NetnsProbe;
 }
 
 /**
- * Asks all hosts at once. `packets`: also tries which faults on packets work. `onStep`: called before steps that take
- * long. Throws a `UserError` that names the host.
+ * Probes all hosts concurrently, including packet faults if `packets` is set. `onStep` is called before slow steps.
+ * Throws a `UserError` that names the failing host.
  */
 export function lookAtHosts(
   names: readonly string[],
@@ -40,12 +40,12 @@ function seen(name: string, { node, program, packets, sudo = false }: Looked): S
   return { host: { ...host, ...(able && { netns: { privilege, iptables, sudo } }) }, packets };
 }
 
-/** What a host lacks before anything can run there. */
+/** The software that a host is missing. */
 export interface Lacks {
-  /** As `uname` says it. */
+  /** The operating system, as reported by `uname`. */
   readonly system: string;
   readonly machine: string;
-  /** True: it has no Node 22.13 or later. */
+  /** Whether Node 22.13 or later is missing. */
   readonly node: boolean;
   readonly program: boolean;
 }
@@ -58,37 +58,40 @@ async function look(name: string, packets: boolean, onStep: (text: string) => vo
     if (said.node) before = refuseNode(name, said, before);
     const files = programFiles(undefined, HOST_ENTRIES);
     if (said.program) {
-      onStep(`${name}: hermes gets there (once for each version)`);
+      onStep(`${name}: copying hermes (once per version)`);
       await send(name, `program-${files.hash}`, files.entries());
     }
     if (said.node) {
-      onStep(`${name}: has no Node 22.13 or later; gets the one of this machine (once)`);
+      onStep(`${name}: Node 22.13 or later is missing; copying it from this machine (once)`);
       await send(name, `node-${process.versions.node}`, [ownNode()]);
     }
   }
 }
 
-/** In ms. It takes a second or two, but many times that on a busy machine. */
+/** The probe normally takes a second or two, but much longer on a busy machine. */
 const LOOK_WITHIN_MS = 60_000;
 
-/** Hosts that were looked at, by name. */
+/** The hosts that have been probed, by name. */
 const known = new Map<string, FarHost>();
 
-/** Asks one host, and puts nothing there. Throws a `UserError` where it does not answer as it should. */
+/** Probes one host without installing anything. Throws a `UserError` on an unexpected response. */
 export async function askHost(name: string, packets: boolean): Promise<Seen | Lacks> {
   const { hash } = programFiles(undefined, HOST_ENTRIES);
   const said = await runSsh(name, lookLine(hash, packets), { timeoutMs: LOOK_WITHIN_MS });
   const found = /^hermes-host (.+)$/m.exec(said)?.[1];
   const lacks = lacksIn(said);
   if (found === undefined && lacks === undefined)
-    throw new UserError(`${name} has no POSIX shell that answers.`, `Try: ssh ${name} uname`);
+    throw new UserError(
+      `${name} does not provide a working POSIX shell.`,
+      `Try: ssh ${name} uname`,
+    );
   if (found === undefined) return lacks as Lacks;
   const looked = seen(name, JSON.parse(found) as Looked);
   known.set(name, looked.host);
   return looked;
 }
 
-/** The hosts with these names. Only those that `lookAtHosts` has not seen yet are asked. */
+/** Returns the hosts with these names, probing only those that `prepareHosts` has not seen. */
 export async function farHosts(names: readonly string[]): Promise<readonly FarHost[]> {
   const missing = names.filter((name) => !known.has(name));
   await lookAtHosts(missing, false, () => {});
@@ -102,7 +105,7 @@ function lacksIn(said: string): Lacks | undefined {
   return { system, machine, node: node === '', program: program === '' };
 }
 
-/** As `uname` says it. */
+/** Maps the names that `uname` reports to Node's platform names. */
 const SYSTEMS: Readonly<Record<string, string>> = { Linux: 'linux', Darwin: 'darwin' };
 const MACHINES: Readonly<Record<string, string>> = {
   x86_64: 'x64',
@@ -111,15 +114,17 @@ const MACHINES: Readonly<Record<string, string>> = {
   arm64: 'arm64',
 };
 
-/** Throws if the Node of this machine cannot run there, or was copied there already and did not run. */
+/** Throws if this machine's Node cannot run on the host, or was already copied there and failed to run. */
 function refuseNode(name: string, lacks: Lacks, before: Lacks | undefined): Lacks {
   const { system, machine } = lacks;
   const fits = SYSTEMS[system] === process.platform && MACHINES[machine] === process.arch;
   if (fits && before === undefined) return lacks;
-  const why = fits ? 'the one of this machine does not run there' : `it is ${system} on ${machine}`;
+  const why = fits
+    ? 'the Node binary from this machine does not run there'
+    : `its platform (${system} on ${machine}) differs from this machine's`;
   throw new UserError(
     `${name} has no Node 22.13 or later, and ${why}.`,
-    `Install Node on ${name} (https://nodejs.org); "ssh ${name} node --version" must find it.`,
+    `Install Node on ${name} (https://nodejs.org) so that "ssh ${name} node --version" works.`,
   );
 }
 

@@ -1,7 +1,7 @@
 /**
- * Machines to test with, out of namespaces of this one: each has its own network, processes, host name, home
- * and /tmp, and an sshd. Nothing is put into the namespaces of this machine, and all ends with this process.
- * They share the kernel, so clocks and CPU are one. Wants root.
+ * Simulates machines for tests with namespaces. Each has its own network, processes, host name, home directory, /tmp
+ * and sshd. Nothing is added to this machine's namespaces, and everything exits with this process. The machines share
+ * the kernel, and therefore the clock and the CPUs. This requires root.
  */
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import {
@@ -22,7 +22,10 @@ import { unshareCommand } from '../netns/unshare.ts';
 const NET = '10.219.8';
 const PREFIX = join('/tmp', 'hermes-machines-');
 
-/** Process 1 of the lab: a switch, and each machine at a cable of it. Arguments: its folder, the names. */
+/**
+ * The init script of the lab, which connects every machine to one bridge. Its arguments are the lab's directory and the
+ * machine names.
+ */
 const LAB = `set -e
 dir=$1; shift
 mount -t tmpfs tmpfs /run; mkdir /run/netns /run/sshd
@@ -46,7 +49,7 @@ done
 echo up
 cat >/dev/null`;
 
-/** Process 1 of a machine becomes its sshd. Arguments: its folder, its name. */
+/** The init script of a machine, which execs its sshd. Its arguments are the machine's directory and name. */
 const MACHINE = `set -e
 hostname "$2"
 mount -t tmpfs tmpfs /run; mkdir /run/sshd
@@ -56,16 +59,16 @@ exec /usr/sbin/sshd -D -e -f /run/sshd_config`;
 
 export interface Machines {
   readonly dir: string;
-  /** Folder with an `ssh` that knows the machines: to be put before PATH. */
+  /** A directory to prepend to PATH. It contains an `ssh` that can reach the machines. */
   readonly bin: string;
-  /** Runs a shell line on one. */
+  /** Runs a shell command on a machine. */
   on(name: string, line: string): string;
-  /** Takes one away, as a power cut would. */
+  /** Kills a machine, as a power failure would. */
   kill(name: string): void;
   stop(): Promise<void>;
 }
 
-/** Why there can be none here; undefined: there can. */
+/** Returns the reason why machines cannot be simulated here, if any. */
 export function noMachines(): string | undefined {
   if (process.platform !== 'linux' || process.getuid?.() !== 0)
     return 'machines want root on Linux';
@@ -73,7 +76,7 @@ export function noMachines(): string | undefined {
   return missing === undefined ? undefined : `there is no ${missing}`;
 }
 
-/** `withNode`: those on whose PATH there is this Node; the others have what the system has. */
+/** Starts the machines. Those in `withNode` get this Node on their PATH, and the rest use the system's. */
 export async function startMachines(
   names: readonly string[],
   withNode: readonly string[] = names,
@@ -124,7 +127,7 @@ SetEnv PATH=${path.join(delimiter)}
 `;
 }
 
-/** Numbers of the machines' processes, as the lab sees them. */
+/** Returns each machine's pid in the lab's PID namespace. */
 async function numbersOf(lab: ChildProcess): Promise<ReadonlyMap<string, string>> {
   const pids = new Map<string, string>();
   for await (const line of createInterface({
@@ -137,7 +140,9 @@ async function numbersOf(lab: ChildProcess): Promise<ReadonlyMap<string, string>
   throw new Error('the machines did not come up');
 }
 
-/** An `ssh` that stands in the lab's network, with a configuration of its own: this user's is left alone. */
+/**
+ * Writes an `ssh` wrapper that runs in the lab's network with its own configuration, so that the user's is untouched.
+ */
 function writeClient(dir: string, names: readonly string[], lab: ChildProcess): void {
   const hosts = names.map((name, i) => `Host ${name}\n  HostName ${NET}.${i + 1}\n`);
   const known = readFileSync(join(dir, 'hostkey.pub'), 'utf8');
@@ -151,7 +156,7 @@ function writeClient(dir: string, names: readonly string[], lab: ChildProcess): 
   writeFileSync(join(dir, 'bin/ssh'), script, { mode: 0o755 });
 }
 
-/** The first process of the lab's namespaces. */
+/** Returns the pid of the lab's init process. */
 function firstOf({ pid }: ChildProcess): string {
   return readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim();
 }

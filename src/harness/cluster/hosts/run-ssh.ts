@@ -1,10 +1,10 @@
-/** Runs one shell line on a host, and waits for its end. */
+/** Runs a shell command on a host and waits for it to finish. */
 import { UserError } from '../../../base/user-error.ts';
 import { type RunOptions, runProgram } from '../run-program.ts';
 import { sshCommand } from './ssh-command.ts';
 import { sshTrouble } from './ssh-trouble.ts';
 
-/** Returns the line's output. Throws a `UserError` if ssh or the line failed. `timeoutMs` absent: no limit. */
+/** Returns the command's stdout. Throws a `UserError` if ssh or the command fails. There is no timeout by default. */
 export async function runSsh(
   host: string,
   line: string,
@@ -15,13 +15,13 @@ export async function runSsh(
   if (error !== undefined) throw noSsh();
   const { timeoutMs } = options;
   const late = signal === 'SIGKILL' && timeoutMs !== undefined;
-  const how = late ? `no answer within ${timeoutMs / 1000} s` : (signal ?? `exit ${code}`);
+  const how = late ? `no response within ${timeoutMs / 1000} s` : (signal ?? `exit ${code}`);
   throw sshTrouble(host, stderr, how);
 }
 
 export function noSsh(): UserError {
   return new UserError(
-    'this machine has no ssh.',
-    "Install OpenSSH's client, on Debian by: apt-get install openssh-client",
+    'ssh is not installed.',
+    'Install the OpenSSH client (on Debian: apt-get install openssh-client).',
   );
 }

@@ -1,4 +1,4 @@
-/** The lines that hosts get, typed at the shells of this machine, in a home with an awkward name. */
+/** Runs the commands meant for hosts in this machine's shells, with a home directory whose name needs quoting. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { symlinkSync, writeFileSync } from 'node:fs';
@@ -21,7 +21,7 @@ function typed(shell: string, line: string, input?: Buffer): string {
   return execFileSync(shell, ['-c', line], { encoding: 'utf8', env, ...(input && { input }) });
 }
 
-/** A program in the cache that says how it was started. */
+/** Installs a program in the cache that prints how it was started. */
 function install(hash: string, file: string): string {
   const program = join(home, '.cache/hermes', `program-${hash}`);
   mkdirSync(join(program, INSIDE), { recursive: true });
@@ -31,22 +31,22 @@ function install(hash: string, file: string): string {
 
 const shells = ['sh', 'bash', 'zsh', 'fish', 'tcsh'].filter((name) => findTool(name) !== undefined);
 
-describe.each(shells)('typed at %s', (shell) => {
-  test('what is missing is told, and nothing is made', () => {
+describe.each(shells)('in %s', (shell) => {
+  test('reports what is missing and creates nothing', () => {
     expect(typed(shell, lookLine('abc', false))).toMatch(
       /^hermes-lacks \S+ \S+ node=\S* program=\n$/m,
     );
     expect(readdirSync(home)).toEqual([]);
   });
 
-  test('with Node in the cache, the program is started and told where it lies', () => {
+  test('starts the program with a cached Node and passes it its directory', () => {
     const program = install('abc', 'look.js');
     mkdirSync(join(program, '../node-1'));
     symlinkSync(process.execPath, join(program, '../node-1/node'));
     expect(JSON.parse(typed(shell, lookLine('abc', false)))).toEqual([program]);
   });
 
-  test('an archive gets into the cache whole, once, and nothing beside it', () => {
+  test('unpacks an archive into the cache atomically and leaves no temporary files', () => {
     writeFileSync(join(home, 'file'), 'x');
     const packed = execFileSync('tar', ['-czf', '-', '-C', home, 'file']);
     typed(shell, takeLine('program-1'), packed);
@@ -58,7 +58,7 @@ describe.each(shells)('typed at %s', (shell) => {
     expect(readdirSync(cache)).toEqual(['program-1']);
   });
 
-  test('the agent gets its folder, which is gone after it', () => {
+  test('passes the agent its directory and removes it afterwards', () => {
     const program = install('abc', 'agent.js');
     const folder = join(home, '../run');
     mkdirSync(folder);

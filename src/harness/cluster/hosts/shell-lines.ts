@@ -1,26 +1,26 @@
 /**
- * The lines that a host's login shell gets. Each starts a POSIX shell, so that the login shell may be any. Programs
- * are kept in a cache folder, each under the hash of its contents.
+ * Builds the commands that are sent to a host's login shell. Each one starts a POSIX shell, so any login shell works.
+ * Programs are cached in directories named after the hash of their contents.
  */
 import { shellWord } from '../../../base/shell-word.ts';
 import { unshareCommand } from '../netns/unshare.ts';
 import type { FarHost } from './far-host.ts';
 
-/** Where the files of this program are, below the folder that stands for `/`. */
+/** The directory of the host entry points, relative to the installation root. */
 const INSIDE = '/opt/hermes/src/harness/cluster/hosts/inside';
 const CACHE = 'c="${XDG_CACHE_HOME:-$HOME/.cache}/hermes"';
-/** Node 22.13 or later. */
+/** A script that succeeds on Node 22.13 or later. */
 const FITS =
   'const [a, b] = process.versions.node.split("."); process.exit(a > 22 || (a == 22 && b >= 13) ? 0 : 1)';
-/** Where Node may be, besides PATH: without a terminal, a shell may not have all of the user's PATH. */
+/** The places to look for Node besides PATH, since a non-interactive shell may have a shorter PATH. */
 const NODES =
   'node "$c"/node-*/node "$HOME"/.nvm/versions/node/*/bin/node /usr/local/bin/node /opt/homebrew/bin/node';
-/** Programs that nobody has started for so many days are removed when another one comes. */
+/** Cached versions that have not been used for this many days are removed when a new one is installed. */
 const KEPT_DAYS = 30;
 
 /**
- * Runs `inside/look.ts` if the host has hermes and a Node that will do; else prints what is missing. `packets`: also
- * try which faults on packets work.
+ * Returns a command that runs `inside/look.ts` if the host has hermes and a suitable Node, and otherwise prints what is
+ * missing. If `packets` is set, packet faults are probed too.
  */
 export function lookLine(hash: string, packets: boolean): string {
   return posix([
@@ -32,7 +32,7 @@ export function lookLine(hash: string, packets: boolean): string {
   ]);
 }
 
-/** Unpacks the archive on stdin under this name in the cache folder, whole or not at all. */
+/** Returns a command that atomically unpacks the archive on stdin into the cache under this name. */
 export function takeLine(name: string): string {
   return posix([
     CACHE,
@@ -44,7 +44,7 @@ export function takeLine(name: string): string {
   ]);
 }
 
-/** Runs the agent, and removes its files when it has ended, however it ended. */
+/** Returns a command that runs the agent and removes its files afterwards, however it exits. */
 export function agentLine({ node, program, netns }: FarHost, folder: string): string {
   const agent = [node, `${program}${INSIDE}/agent.js`, folder];
   const command = netns === undefined ? agent : unshareCommand(netns.privilege, agent);
@@ -57,7 +57,7 @@ export function agentLine({ node, program, netns }: FarHost, folder: string): st
   return posix(steps, netns?.sudo === true ? 'sudo -n sh' : 'sh');
 }
 
-/** Says which build of a system's program is there, as JSON (`inside/build.ts`). */
+/** Returns a command that prints the host's build of a system as JSON (see `inside/build.ts`). */
 export function buildLine({ node, program }: FarHost, asked: object): string {
   const words = [node, `${program}${INSIDE}/build.js`, JSON.stringify(asked)];
   return `exec ${words.map(shellWord).join(' ')}`;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { sshCommand } from './ssh-command.ts';
 
-test('a host stands behind all options, and nothing can be asked', () => {
+test('puts the host after all options and disables prompts', () => {
   const command = sshCommand('m1', 'uname');
   expect(command[0]).toBe('ssh');
   expect(command.slice(-3)).toEqual(['--', 'm1', 'uname']);
@@ -9,7 +9,7 @@ test('a host stands behind all options, and nothing can be asked', () => {
   expect(command).toContain('ClearAllForwardings=yes');
 });
 
-test('a tunnel has an end on each side, in both directions', () => {
+test('forwards a socket in each direction for a tunnel', () => {
   const down = { here: '/here/in', there: '/there/in' };
   const up = { here: '/here/up', there: '/there/up' };
   const words = sshCommand('m1', 'uname', { down, up }).join(' ');

@@ -1,11 +1,11 @@
 /**
- * Command lines of OpenSSH's client. It never asks a question (`BatchMode`). Whatever the user's configuration says
- * about the host, each connection is a new one, and forwards nothing but our own sockets.
+ * Builds `ssh` command lines. The client never prompts (`BatchMode`). Regardless of the user's configuration, each
+ * connection is a new one and forwards only the sockets of hermes.
  */
 const OPTIONS: Readonly<Record<string, string>> = {
   BatchMode: 'yes',
   ConnectTimeout: '10',
-  // After nine seconds without an answer the host counts as gone.
+  // A host is considered lost after nine seconds without a response.
   ServerAliveInterval: '3',
   ServerAliveCountMax: '3',
   ControlPath: 'none',
@@ -18,15 +18,15 @@ const OPTIONS: Readonly<Record<string, string>> = {
   LogLevel: 'INFO',
 };
 
-/** Unix sockets at both ends of a connection. */
+/** The Unix sockets at both ends of an SSH connection. */
 export interface Tunnel {
-  /** Connections to the socket `here` lead to the socket `there`. */
+  /** Connections to the local socket `here` are forwarded to the remote socket `there`. */
   readonly down: { readonly here: string; readonly there: string };
-  /** Connections to the socket `there` lead to the socket `here`. */
+  /** Connections to the remote socket `there` are forwarded to the local socket `here`. */
   readonly up: { readonly here: string; readonly there: string };
 }
 
-/** Runs a shell line on a host. `tunnel` absent: the connection carries that line alone. */
+/** Returns the command line that runs a shell command on a host. Without `tunnel`, nothing is forwarded. */
 export function sshCommand(host: string, line: string, tunnel?: Tunnel): string[] {
   const ways =
     tunnel === undefined

@@ -1,13 +1,13 @@
-/** An ssh client that keeps running: its process, and its messages. */
+/** Wraps a long-running `ssh` process and collects its error output. */
 import type { ChildProcess } from 'node:child_process';
 import { type OnGroup, spawnGroup } from '../testbed/spawn-group.ts';
 
-/** How many characters of ssh's messages are kept, to explain why it ended. */
+/** The number of trailing stderr characters that are kept to explain an exit. */
 const WORDS = 4_000;
 const ENDS_WITHIN_MS = 3_000;
 
 export class SshProcess {
-  /** Resolves with how it ended; undefined: there is no ssh. */
+  /** Resolves with the signal or exit code, or with undefined if `ssh` could not be started. */
   readonly ended: Promise<string | undefined>;
   readonly #child: ChildProcess;
   #said = '';
@@ -24,12 +24,12 @@ export class SshProcess {
     });
   }
 
-  /** The end of its standard error. */
+  /** The tail of the process's stderr. */
   get said(): string {
     return this.#said;
   }
 
-  /** Closes its stdin, which also ends the program on the host. Resolves when ssh has ended. */
+  /** Closes stdin, which also stops the remote command, and waits for `ssh` to exit. */
   async end(): Promise<void> {
     this.#child.stdin?.end();
     const late = setTimeout(() => this.kill(), ENDS_WITHIN_MS);

@@ -1,4 +1,4 @@
-/** What OpenSSH 9.2 says, and what becomes of it. */
+/** Tests the translation of error messages from OpenSSH 9.2. */
 import { expect, test } from 'vitest';
 import { sshTrouble } from './ssh-trouble.ts';
 
@@ -19,16 +19,20 @@ test.each([
   ],
   [
     CHANGED,
-    /another host key/,
+    /host key of m1 has changed/,
     /ssh-keygen -f "\/home\/me\/.ssh\/known_hosts" -R "10.0.0.1", then/,
   ],
-  ['Host key verification failed.', /nobody has accepted/, /by hand.*: ssh m1/],
-  ['me@m1: Permission denied (publickey,password).', /without a question.*publickey,/, /ssh-add/],
+  ['Host key verification failed.', /has not been accepted/, /manually.*: ssh m1/],
+  [
+    'me@m1: Permission denied (publickey,password).',
+    /non-interactive login.*publickey,/,
+    /ssh-add/,
+  ],
   ['ssh: connect to host m1 port 22: Connection refused', /not answer: connection refused/, /sshd/],
   ['ssh: connect to host m1 port 22: Connection timed out', /connection timed out/, /sshd/],
   ['kex_exchange_identification: Connection closed by remote host', /connection closed/, /sshd/],
-  ['line 0: Bad configuration option: x', /came to nothing: line 0: Bad conf/, /ssh m1 true/],
-  ['', /came to nothing: exit 255/, /ssh m1 true/],
+  ['line 0: Bad configuration option: x', /failed: line 0: Bad conf/, /ssh m1 true/],
+  ['', /failed: exit 255/, /ssh m1 true/],
 ])('%s', (said, message, mend) => {
   const { message: told, hint } = sshTrouble('m1', said, 'exit 255');
   expect(told).toMatch(message);

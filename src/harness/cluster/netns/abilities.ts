@@ -1,6 +1,6 @@
 /**
- * What can be done inside fresh namespaces, tried one by one on a small network. Entry of the process
- * that `probe.ts` starts there: it prints one line of JSON and ends, and everything goes with it.
+ * Probes each network feature on a small network in fresh namespaces. This is the entry point of the process that
+ * `probe.ts` starts there. It prints one JSON line and exits, which destroys the namespaces.
  */
 import { connect } from 'node:net';
 import { recordOf } from '../../../base/record-of.ts';
@@ -25,7 +25,7 @@ export const ABILITIES = [
 ] as const;
 export type Ability = (typeof ABILITIES)[number];
 
-/** Each ability: true, or the error when it was tried. */
+/** For each feature, true or the error from its probe. */
 export interface Measured {
   readonly iptables: IptablesName | null;
   readonly abilities: Readonly<Record<Ability, true | string>>;
@@ -33,7 +33,7 @@ export interface Measured {
 
 const NODES = ['n1', 'n2'] as const;
 
-/** Tries everything. Must run as process 1 of fresh namespaces, whose end also removes the network. */
+/** Probes every feature. It must run as PID 1 of fresh namespaces, so that its exit also removes the network. */
 export async function measureAbilities(): Promise<Measured> {
   const network = await attempt(async () => {
     await prepareMounts([]);
@@ -45,7 +45,7 @@ export async function measureAbilities(): Promise<Measured> {
   const [packets, disconnect, rate, netem, htb] = await Promise.all([
     measurePackets(),
     attempt(() => tryDisconnect(NETNS.gateway, 'the connection stayed open after ss -K')),
-    // On two nodes, since an interface can have only one root discipline at a time.
+    // These use different nodes, because an interface can have only one root qdisc.
     tryRate(NETNS_SITE, 'n1'),
     tryNetem(NETNS_SITE, 'n2'),
     attempt(() => tool(['tc', 'qdisc', 'add', 'dev', 'lo', 'root', 'htb'])),
@@ -58,22 +58,22 @@ function measured(
   iptables: IptablesName | null,
   tried: Partial<Record<Ability, true | string>>,
 ): Measured {
-  const missing = 'not tried, since there is no network to try it on';
+  const missing = 'not probed, because the network could not be created';
   return { iptables, abilities: recordOf(ABILITIES, (ability) => tried[ability] ?? missing) };
 }
 
-/** Finds the first iptables whose rules drop packets and are gone when removed, and tries what else it can do. */
+/** Finds the first iptables variant whose rules both drop packets and can be removed, and probes its other features. */
 async function measurePackets(): Promise<
   Pick<Measured, 'iptables'> & Record<'drop' | 'loss' | 'copies', true | string>
 > {
-  let said: true | string = 'no iptables found';
+  let said: true | string = 'iptables was not found';
   for (const iptables of ['iptables', 'iptables-legacy'] as const) {
     const drop = await attempt(() => tryDrop(iptables));
     if (drop === true) {
       const loss = await attempt(() => tryLoss(iptables));
       return { iptables, drop, loss, copies: await tryCopies(NETNS_SITE, iptables, 'n1') };
     }
-    // The error of the default one says more than that the other one is missing.
+    // The default variant's error is more useful than a report that the legacy one is missing.
     if (iptables === 'iptables') said = drop;
   }
   return { iptables: null, drop: said, loss: said, copies: said };
@@ -86,7 +86,7 @@ async function tryDrop(iptables: IptablesName): Promise<void> {
   const { packets } = await rules.undo(1);
   if (answer !== 'silence' || packets === 0) throw new Error('a DROP rule let a packet pass');
   if ((await dial(ANSWER_MS)) !== 'ECONNREFUSED')
-    throw new Error('packets were still lost after the rule was removed');
+    throw new Error('packets were still dropped after the rule was removed');
 }
 
 async function tryLoss(iptables: IptablesName): Promise<void> {
@@ -94,10 +94,10 @@ async function tryLoss(iptables: IptablesName): Promise<void> {
   await rules.apply(2, [['n2', 'n1']], { type: 'lose', percent: 99.9999, burst: 1 });
   await dial(SILENCE_MS);
   const { packets } = await rules.undo(2);
-  if (packets === 0) throw new Error('the statistic match dropped nothing');
+  if (packets === 0) throw new Error('the statistic match dropped no packets');
 }
 
-/** Dials a closed port of n1 as the proxy of n2 would: refused means that packets went both ways. */
+/** Connects to a closed port of n1 from the proxy address of n2. A refusal proves that packets travelled both ways. */
 function dial(patienceMs: number): Promise<string> {
   return new Promise((resolve) => {
     const socket = connect({ host: NETNS.node('n1'), port: 9, localAddress: NETNS.proxy('n2') });
@@ -111,7 +111,9 @@ function dial(patienceMs: number): Promise<string> {
   });
 }
 
-/** How long to wait for an answer that must come, and for one that must not. It takes microseconds. */
+/**
+ * How long to wait for a response that is expected, and for one that is not. A response normally takes microseconds.
+ */
 const ANSWER_MS = 2_000;
 const SILENCE_MS = 30;
 
@@ -120,4 +122,4 @@ async function entry(): Promise<void> {
   process.exit(0);
 }
 
-if (isProgram(import.meta.url)) void entry(); // no await: require() refuses files with a top-level one
+if (isProgram(import.meta.url)) void entry(); // require() rejects modules with a top-level await.

@@ -1,13 +1,14 @@
-/** Addresses of a cluster whose nodes have networks of their own: a /24. */
+/** Assigns addresses within the /24 of a cluster whose nodes have their own networks. */
 import { nodeNumber } from '../../../base/node-name.ts';
 import type { NodeName } from '../../../base/operation.ts';
 
 /**
- * Node i has the address .i. The hub answers for it, as the link proxy, at .(100 + i): node i dials node j at 100 + j,
- * and the proxy dials j from 100 + i. So packets between a node and the hub still name the link that they belong to.
+ * Node i has the address .i, and its link proxy in the hub has .(100 + i). Node i connects to node j at 100 + j, and
+ * the proxy connects to j from 100 + i. The addresses of a packet between a node and the hub therefore identify its
+ * link.
  */
 export class Subnet {
-  /** `10.219.44` */
+  /** The first three octets, such as `10.219.44`. */
   readonly #prefix: string;
 
   constructor(prefix: string) {
@@ -18,12 +19,12 @@ export class Subnet {
     return `${this.#prefix}.0/24`;
   }
 
-  /** Of the bridge, which belongs to no link. */
+  /** The address of the bridge, which belongs to no link. */
   get gateway(): string {
     return `${this.#prefix}.254`;
   }
 
-  /** Of the hub, where that is a container. */
+  /** The address of the hub container in the Docker runtime. */
   get hub(): string {
     return `${this.#prefix}.253`;
   }
@@ -33,21 +34,23 @@ export class Subnet {
     return `${this.#prefix}.252`;
   }
 
-  /** Address of a node's own interface. Throws a `RangeError` on what is no node's name. */
+  /** Returns the address of a node's interface. Throws a `RangeError` for an invalid node name. */
   node(node: NodeName): string {
     return `${this.#prefix}.${nodeNumber(node)}`;
   }
 
-  /** Address in the hub that stands for a node: its peers dial it, and the proxy dials from it. */
+  /**
+   * Returns the hub address that represents a node. Its peers connect to this address, and the proxy connects from it.
+   */
   proxy(node: NodeName): string {
     return `${this.#prefix}.${100 + nodeNumber(node)}`;
   }
 
-  /** Both addresses under which a node's peers see it: proxied and direct. */
+  /** Returns both addresses from which a node's peers can see it: proxied and direct. */
   addresses(node: NodeName): readonly [string, string] {
     return [this.proxy(node), this.node(node)];
   }
 }
 
-/** Of the netns runtime. It exists inside the hub's namespaces only, so that many clusters may use it at once. */
+/** The subnet of the netns runtime. It exists only inside a hub's namespaces, so many clusters can use it at once. */
 export const NETNS = new Subnet('10.219.7');

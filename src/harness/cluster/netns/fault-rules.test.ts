@@ -1,4 +1,4 @@
-/** The commands that are run, with programs in their place that write down how they were called. */
+/** Checks the commands that are run, using stub programs that record their invocations. */
 import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { tmpdir } from 'node:os';
@@ -13,7 +13,7 @@ import { unshareCommand } from './unshare.ts';
 const PATH = process.env['PATH'];
 let folder: string;
 
-/** Stands for a program: notes its arguments and stdin, says what is in `NAME.says`, fails as told. */
+/** A stub that records its arguments and stdin, prints the contents of `NAME.says`, and fails on request. */
 const PROGRAM = `#!/bin/sh
 input=$(cat)
 { printf '%s %s\\n' "$(basename "$0")" "$*"; printf '%s\\n' "$input" | sed 's/^/  /'; } >> "$DIR/called"
@@ -45,10 +45,10 @@ function calls(what: string): string[] {
     .filter((line) => !line.startsWith(' ') && line.includes(what));
 }
 
-describe('the rules of a fault', () => {
+describe('fault rules', () => {
   const drop = { type: 'cut' } as const;
 
-  test('are put where they belong, counted, and removed there and nowhere else', async () => {
+  test('are installed, counted and removed only on the affected nodes', async () => {
     const site = new PretendedIptables();
     const rules = new FaultRules('iptables', site);
     await rules.apply(2, [['n1', 'n2']], drop);
@@ -63,7 +63,7 @@ describe('the rules of a fault', () => {
     expect([2, 3].some((id) => rules.has(id))).toBe(false);
   });
 
-  test('by their real commands', async () => {
+  test('use the expected iptables commands', async () => {
     const rules = new FaultRules('iptables');
     await rules.apply(3, [['n1', 'n2']], drop);
     expect(calls('iptables-restore').toSorted()).toEqual(
@@ -73,7 +73,7 @@ describe('the rules of a fault', () => {
     );
   });
 
-  test('that cannot be put in one place are taken from the others', async () => {
+  test('are rolled back everywhere if installation fails on one node', async () => {
     const site = new PretendedIptables();
     const rules = new FaultRules('iptables', site);
     site.refuse = (node) => (node === 'n9' ? { why: 'no such place' } : undefined);
@@ -83,7 +83,7 @@ describe('the rules of a fault', () => {
     await rules.apply(4, [['n1', 'n2']], drop);
   });
 
-  test('whose command was ended when it had done its work are removed all the same', async () => {
+  test('are removed even if their command was killed after it took effect', async () => {
     const site = new PretendedIptables();
     const rules = new FaultRules('iptables', site);
     site.refuse = (node, command) =>
@@ -92,7 +92,7 @@ describe('the rules of a fault', () => {
     expect([...site.rules('n1'), ...site.rules('n2')]).toEqual([]);
   });
 
-  test('that could not be removed everywhere can be removed again, where they are left', async () => {
+  test('can be removed again from the nodes on which removal failed', async () => {
     const site = new PretendedIptables();
     const rules = new FaultRules('iptables', site);
     await rules.apply(5, [['n1', 'n2']], drop);
@@ -107,7 +107,7 @@ describe('the rules of a fault', () => {
     expect(rules.has(5)).toBe(false);
   });
 
-  test('come back in a network that was made anew, once, however often that is asked', async () => {
+  test('are restored exactly once in a recreated network', async () => {
     const site = new PretendedIptables();
     const rules = new FaultRules('iptables', site);
     await rules.apply(6, [['n1', 'n2']], drop);
@@ -120,7 +120,7 @@ describe('the rules of a fault', () => {
     expect([...site.rules('n1'), ...site.rules('n2')]).toEqual([]);
   });
 
-  test('of one node are changed one after another', async () => {
+  test('are changed sequentially on each node', async () => {
     const rules = new FaultRules('iptables-legacy');
     await Promise.all(
       [6, 7, 8].map((id) =>
@@ -133,7 +133,7 @@ describe('the rules of a fault', () => {
   });
 });
 
-test('connections are killed once per node, by every address of its peers', async () => {
+test('resets connections once per node, matching every address of its peers', async () => {
   writeFileSync(join(folder, 'says'), 'ESTAB 0 0 a b\nESTAB 0 0 c d\n');
   expect(
     await disconnect([
@@ -151,7 +151,7 @@ test('connections are killed once per node, by every address of its peers', asyn
 });
 
 describe('the network', () => {
-  test('names addresses, commands and the way in', () => {
+  test('provides addresses and the command that enters a namespace', () => {
     const network = new NetnsNetwork();
     expect(network.host('n2')).toBe('10.219.7.2');
     expect(network.proxy('n2')).toBe('10.219.7.102');
@@ -166,12 +166,12 @@ describe('the network', () => {
     expect(unshareCommand('user-namespace', ['x']).slice(0, 2)).toEqual(['unshare', '-Urnmpf']);
   });
 
-  test('that cannot be made says which step failed, and where to look', async () => {
+  test('reports the failed step and a hint if it cannot be created', async () => {
     writeFileSync(join(folder, 'refuse'), 'tmpfs /run');
     const error = await new NetnsNetwork().create(['n1']).catch((thrown: unknown) => thrown);
     expect(error).toBeInstanceOf(UserError);
     expect((error as UserError).message).toMatch(
-      /^could not give the namespaces a \/run of their own: mount .* no such place/,
+      /^could not mount a private \/run for the namespaces: mount .* no such place/,
     );
     expect((error as UserError).hint).toContain('hermes doctor');
     expect(await new NetnsNetwork().destroy()).toEqual([]);

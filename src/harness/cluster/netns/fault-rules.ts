@@ -1,6 +1,6 @@
 /**
- * Packet faults by iptables: applied, counted, undone, by the id of the fault. Changes to one node's rules
- * are made one after another.
+ * Installs, counts and removes the iptables rules of packet faults, keyed by fault id. Changes to one node's rules are
+ * serialized.
  */
 import type { NodeName } from '../../../base/operation.ts';
 import { within } from '../../../base/within.ts';
@@ -9,10 +9,10 @@ import { applyText, countersIn, rulesOf, undoText, type Treatment } from './rule
 import { NETNS_SITE, type Site } from './site.ts';
 import { Turns } from '../turns.ts';
 
-/** Which iptables: the default of the machine, or the older kernel interface where that one fails. */
+/** The iptables variant: the machine's default, or the legacy one if the default fails. */
 export type IptablesName = 'iptables' | 'iptables-legacy';
 
-/** Packets and bytes that the rules of a fault struck so far, at all nodes. */
+/** The packets and bytes that a fault's rules have matched, summed over all nodes. */
 export interface Struck {
   readonly packets: number;
   readonly bytes: number;
@@ -21,9 +21,9 @@ export interface Struck {
 export class FaultRules {
   readonly #iptables: IptablesName;
   readonly #site: Site;
-  /** Rules of a fault by its id, at each node that holds them. */
+  /** The installed rules, by fault id and node. */
   readonly #applied = new Map<number, Map<NodeName, string[]>>();
-  /** Changes to one node's rules follow each other. */
+  /** Serializes the changes to each node's rules. */
   readonly #turns = new Turns();
 
   constructor(iptables: IptablesName, site: Site = NETNS_SITE) {
@@ -31,17 +31,17 @@ export class FaultRules {
     this.#site = site;
   }
 
-  /** True: a fault of this id has rules in place. */
+  /** Returns whether a fault has rules installed. */
   has(id: number): boolean {
     return this.#applied.has(id);
   }
 
   /**
-   * Puts a fault's rules in place: all of them or, if it throws, none. Throws `ToolFailed`, or a `RangeError` if a
-   * fault of this id is already in place.
+   * Installs a fault's rules on all nodes, or on none if it throws. Throws `ToolError`, or a `RangeError` if the fault
+   * is already installed.
    */
   async apply(id: number, links: readonly Link[], treatment: Treatment): Promise<void> {
-    if (this.#applied.has(id)) throw new RangeError(`fault ${id} is already in place`);
+    if (this.#applied.has(id)) throw new RangeError(`fault ${id} is already active`);
     const rules = rulesOf(id, links, treatment, (node) => this.#site.addresses(node));
     this.#applied.set(id, rules);
     const failed = new Map<NodeName, Error>();
@@ -53,7 +53,7 @@ export class FaultRules {
     await Promise.all(done);
     const [first] = failed.values();
     if (first === undefined) return;
-    // Undone also where it failed: a command that was killed may have done its work before.
+    // The rollback includes the nodes that failed, because a killed command may already have taken effect.
     await this.undo(id).catch(() => {});
     for (const node of failed.keys()) rules.delete(node);
     if (rules.size === 0) this.#applied.delete(id);
@@ -61,8 +61,8 @@ export class FaultRules {
   }
 
   /**
-   * Removes a fault's rules and says what they struck. Nothing if there are none of this id. When it
-   * throws `ToolFailed`, the nodes that still hold rules are remembered, and it can be called again.
+   * Removes a fault's rules and returns their counters. An unknown id is ignored. After a `ToolError`, the nodes that
+   * still have rules are remembered, so the call can be retried.
    */
   async undo(id: number): Promise<Struck> {
     const nodes = this.#applied.get(id);
@@ -81,13 +81,13 @@ export class FaultRules {
     return total;
   }
 
-  /** Call when a node is gone, and its rules with it. */
+  /** Must be called when a node is removed, since its rules disappear with it. */
   forget(node: NodeName): void {
     for (const nodes of this.#applied.values()) nodes.delete(node);
     this.#turns.forget(node);
   }
 
-  /** Puts the rules back into a node's network that was made anew, as when a container starts again. */
+  /** Reinstalls the rules in a node's recreated network, as after a container restart. */
   async renew(node: NodeName): Promise<void> {
     for (const [id, nodes] of this.#applied) {
       const lines = nodes.get(node);
@@ -98,7 +98,7 @@ export class FaultRules {
     }
   }
 
-  /** Removes what is there of a fault at one node, and says what it struck. */
+  /** Removes a fault's rules from one node and returns their counters. */
   async #remove(id: number, node: NodeName): Promise<Struck> {
     const saved = await this.#saved(node);
     const text = undoText(id, saved);
@@ -116,8 +116,8 @@ export class FaultRules {
 }
 
 /**
- * Resets the TCP connections of the links, in whichever direction they were dialled, and returns how
- * many. Needs a kernel with `INET_DIAG_DESTROY`; without, `ss` kills none. Throws `ToolFailed`.
+ * Resets the TCP connections of the links, whichever side opened them, and returns their number. Without
+ * `INET_DIAG_DESTROY` in the kernel, `ss` resets nothing. Throws `ToolError`.
  */
 export async function disconnect(links: readonly Link[], site: Site = NETNS_SITE): Promise<number> {
   const peers = new Map<NodeName, Set<string>>();

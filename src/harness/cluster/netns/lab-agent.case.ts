@@ -1,10 +1,10 @@
 /**
- * A program at a node of the lab: takes datagrams and connections, and reports what came. Test only.
+ * A test process that runs on each node of the lab. It accepts datagrams and connections and reports what it receives.
  */
 import { createSocket } from 'node:dgram';
 import { connect, createServer, type Socket } from 'node:net';
 
-/** The port of everything in the lab. */
+/** The port that every lab process listens on. */
 export const LAB_PORT = 7001;
 
 export type ToAgent =
@@ -29,7 +29,7 @@ async function agent(address: string): Promise<void> {
   const tcp = createServer((socket) => watch(socket, `${socket.remoteAddress} at ${address}`));
   await new Promise<void>((resolve) => tcp.listen(LAB_PORT, address, resolve));
   process.on('message', (order: ToAgent) => {
-    // One datagram after another: their order is what a burst is told by.
+    // Datagrams are sent sequentially, because bursts of loss are detected from their order.
     if (order.type === 'send') for (const text of order.texts) udp.send(text, LAB_PORT, order.to);
     else {
       const text = `${address} to ${order.to}`;

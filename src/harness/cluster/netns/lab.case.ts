@@ -1,6 +1,6 @@
 /**
- * Process 1 of a cluster network in tests: lays it, starts an agent at each node, forwards datagrams
- * in the hub as the link proxy forwards frames, and does what it is told over IPC. Test only.
+ * The init process of a test network. It creates the network, starts an agent on each node, forwards datagrams in the
+ * hub as the link proxy forwards frames, and takes commands over IPC.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { createSocket, type Socket } from 'node:dgram';
@@ -29,7 +29,7 @@ export type Order =
   | { readonly do: 'clean' | 'heard' | 'destroy' }
   | { readonly do: 'agent'; readonly node: string; readonly order: ToAgent };
 
-/** What was heard since the last time it was asked, by node. */
+/** The messages that each node has received since the last query. */
 export type Heard = Record<string, FromAgent[]>;
 
 async function lab(iptables: IptablesName, nodes: readonly string[]): Promise<void> {
@@ -114,7 +114,7 @@ function startAgent(
   });
 }
 
-/** In the hub, at 100 + j for each node j: what comes from i is sent on to j from 100 + i. */
+/** Listens in the hub at 100 + j for each node j, and forwards datagrams from node i to j from 100 + i. */
 async function forwarders(nodes: readonly string[]): Promise<Map<string, Socket>> {
   const sockets = new Map<string, Socket>();
   for (const to of nodes) {

@@ -1,20 +1,23 @@
 /**
- * Lays the cluster's network, inside fresh namespaces: a bridge in the namespace of the caller (the
- * hub), and for each node a namespace of its own with one interface on that bridge.
+ * Creates the cluster's network inside fresh namespaces: a bridge in the caller's namespace (the hub), and one
+ * namespace per node with an interface on that bridge.
  *
- * The bridge is never in the machine's own namespace: there bridged frames pass its iptables, and
- * where a Docker engine runs, its policy drops them all.
+ * The bridge is never in the machine's root namespace. There, bridged frames traverse the machine's iptables rules, and
+ * Docker's default policy would drop them all.
  */
 import type { NodeName } from '../../../base/operation.ts';
 import { NETNS } from './addresses.ts';
 import { tool } from './tool.ts';
 
-/** Command prefix that runs a program in the namespace of a node. The program keeps the pid. */
+/**
+ * Returns the command prefix that runs a program in a node's namespace. `nsenter` execs the program, so the pid is
+ * preserved.
+ */
 export function insideNode(node: NodeName): string[] {
   return ['nsenter', `--net=/run/netns/${node}`, '--'];
 }
 
-/** Makes bridge, namespaces, interfaces and addresses. Throws `ToolFailed` with the command. */
+/** Creates the bridge, namespaces, interfaces and addresses. Throws `ToolError` on failure. */
 export async function layNetwork(nodes: readonly NodeName[]): Promise<void> {
   await tool(['ip', '-batch', '-'], { input: hubBatch(nodes) });
   await Promise.all(
@@ -22,11 +25,12 @@ export async function layNetwork(nodes: readonly NodeName[]): Promise<void> {
   );
 }
 
-/** The hub's part: one `ip` process for everything that can be done from here. */
+/** Returns the `ip` batch for everything that can be configured from the hub's namespace. */
 function hubBatch(nodes: readonly NodeName[]): string {
   const lines = [
     'link set lo up',
-    // A fixed address: a bridge otherwise takes the lowest of its ports', and neighbours forget it.
+    // The MAC address is fixed. Otherwise the bridge adopts the lowest address of its ports, and a change invalidates
+    // the neighbours' ARP entries.
     'link add br0 address 02:48:52:4d:53:fe type bridge forward_delay 0',
     'link set br0 up',
     `addr add ${NETNS.gateway}/24 dev br0`,
@@ -35,7 +39,7 @@ function hubBatch(nodes: readonly NodeName[]): string {
   return lines.join('\n');
 }
 
-/** A node's namespace, its connection to the bridge, and the address at which the hub answers for it. */
+/** Returns the commands that create a node's namespace, its veth pair and its proxy address. */
 function hubLines(node: NodeName): string[] {
   return [
     `netns add ${node}`,
@@ -50,7 +54,7 @@ function nodeBatch(node: NodeName): string {
   return ['link set lo up', `addr add ${address} dev eth0`, 'link set eth0 up'].join('\n');
 }
 
-/** Adds a node to a network that `layNetwork` laid. Throws `ToolFailed`; then nothing is left of it. */
+/** Adds a node to an existing network. On failure, rolls back and throws `ToolError`. */
 export async function layNode(node: NodeName): Promise<void> {
   try {
     await tool(['ip', '-batch', '-'], { input: hubLines(node).join('\n') });
@@ -61,13 +65,13 @@ export async function layNode(node: NodeName): Promise<void> {
   }
 }
 
-/** Removes one node's part. Its program must have ended. */
+/** Removes a node's namespace and proxy address. Its process must have exited. */
 export async function removeNode(node: NodeName): Promise<void> {
   const lines = [`netns del ${node}`, `addr del ${NETNS.proxy(node)}/24 dev br0`];
   await tool(['ip', '-force', '-batch', '-'], { input: lines.join('\n') });
 }
 
-/** Removes what `layNetwork` made. Programs must have ended: one that runs keeps its namespace alive. */
+/** Removes the network. All processes must have exited, because a running one keeps its namespace alive. */
 export async function removeNetwork(nodes: readonly NodeName[]): Promise<void> {
   const lines = [...nodes.map((node) => `netns del ${node}`), 'link del br0'];
   await tool(['ip', '-batch', '-'], { input: lines.join('\n') });

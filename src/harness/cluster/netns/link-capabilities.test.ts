@@ -5,11 +5,11 @@ const NO = 'the kernel has no sch_netem';
 const DIRECT = 'the links run without the link proxy';
 const all = { netem: true, rate: true, copies: true } as const;
 
-test('a kernel that has everything needs no proxy', () => {
+test('needs no proxy if the kernel supports everything', () => {
   expect(linkCapabilities(all, DIRECT)).toEqual({ link: true });
 });
 
-test('without netem the proxy delays, and a rule repeats', () => {
+test('delays with the proxy and duplicates with iptables if netem is missing', () => {
   expect(linkCapabilities({ ...all, netem: NO }, true)).toEqual({
     link: true,
     'link:reorder': `${NO}; delays go through the link proxy`,
@@ -17,7 +17,7 @@ test('without netem the proxy delays, and a rule repeats', () => {
   });
 });
 
-test('what nobody can do is said shape by shape', () => {
+test('gives a reason for each unsupported shape', () => {
   expect(linkCapabilities({ ...all, netem: NO }, DIRECT)).toEqual({
     link: true,
     'link:delay': `${NO}, and ${DIRECT}`,
@@ -26,7 +26,7 @@ test('what nobody can do is said shape by shape', () => {
   });
 });
 
-test('where nothing can be done at all, the kind cannot', () => {
+test('marks the whole kind as unsupported if no shape works', () => {
   const none = linkCapabilities({ netem: NO, rate: 'no tbf', copies: 'no tee' }, DIRECT);
   expect(none.link).toBe(`${NO}, and ${DIRECT}`);
   expect(none['link:rate']).toBe(`no tbf, and ${DIRECT}`);

@@ -1,27 +1,30 @@
-/** Which shapes of the fault `link` work, by what the kernel can do and whether the link proxy is in between. */
+/**
+ * Determines which shapes of the `link` fault are supported, given the kernel's features and whether the link proxy is
+ * in use.
+ */
 import type { Capabilities } from '../../target.ts';
 
-/** What the kernel can do to packets, as it was tried: true, or why not. */
+/** For each kernel feature, true or the reason why it is unavailable. */
 export interface LinkMeans {
-  /** Reorders, corrupts, delays, repeats packets. */
+  /** Reordering, corruption, delay and duplication with netem. */
   readonly netem: true | string;
-  /** Limits the rate of single links. */
+  /** Rate limits on individual links. */
   readonly rate: true | string;
-  /** Repeats packets by a rule. */
+  /** Duplication with an iptables rule. */
   readonly copies: true | string;
 }
 
 type LinkCapabilities = Pick<Capabilities, 'link'> & Partial<Capabilities>;
 
 /**
- * `proxied`: true if the link proxy is in between, or why not. It can delay frames and limit their rate where the
- * kernel cannot do it to packets. All other shapes need the kernel.
+ * `proxied` is true if the link proxy is in use, or else the reason why not. The proxy can delay and rate-limit frames
+ * when the kernel cannot. All other shapes need the kernel.
  */
 export function linkCapabilities(means: LinkMeans, proxied: true | string): LinkCapabilities {
   const { netem, rate, copies } = means;
   const either = (kernel: true | string): true | string =>
     kernel === true || proxied === true ? true : `${kernel}, and ${proxied}`;
-  // If the kernel only lacks netem, the reason also says that the link proxy does the delays.
+  // If only netem is missing, the reason also mentions that the link proxy handles delays.
   const instead = netem !== true && rate === true && proxied === true;
   const packet = instead ? `${netem}; delays go through the link proxy` : netem;
   const shapes = {

@@ -20,7 +20,7 @@ const delay = (delayMs: number): LinkShaping => ({
 const A: Link = ['n1', 'n2'];
 const B: Link = ['n1', 'n3'];
 
-describe('what is asked of tc', () => {
+describe('tc commands', () => {
   test.each<[LinkShaping, string]>([
     [delay(25), 'netem limit 20000 delay 25000us'],
     [
@@ -38,7 +38,7 @@ describe('what is asked of tc', () => {
     [{ type: 'rate', kbit: 8000 }, 'tbf rate 8000kbit burst 20000b limit 500000b'],
   ])('%j', (shaping, line) => expect(disciplineOf(shaping)).toBe(line));
 
-  test('counts are read, and what has no handle is nobody’s', () => {
+  test('parses counters and ignores qdiscs without a handle', () => {
     expect(queueCounts('')).toEqual([]);
     const json =
       '[{"kind":"noqueue","handle":"0:"},{"kind":"netem","handle":"11:","packets":3,"qlen":2}]';
@@ -49,7 +49,7 @@ describe('what is asked of tc', () => {
 });
 
 describe('queues', () => {
-  test('one link is disturbed by both of its addresses, the others are not', async () => {
+  test('shapes a link by both of its addresses and leaves other links alone', async () => {
     const tc = new PretendedTc();
     const queues = new LinkQueues(tc);
     await queues.apply(1, [A], delay(10));
@@ -62,7 +62,7 @@ describe('queues', () => {
     expect(await queues.undo(1)).toEqual({});
   });
 
-  test('links with the same faults share a class, unless one of these is a rate', async () => {
+  test('shares a class between links with the same faults, unless one is a rate limit', async () => {
     const tc = new PretendedTc();
     const queues = new LinkQueues(tc);
     await queues.apply(1, [A, B], delay(10));
@@ -73,7 +73,7 @@ describe('queues', () => {
     expect(tc.kernel('n1').classes.size).toBe(1);
   });
 
-  test('a rate works behind what delays, whichever came first', async () => {
+  test('places a rate limit after delays, regardless of injection order', async () => {
     const tc = new PretendedTc();
     const queues = new LinkQueues(tc);
     await queues.apply(1, [A], { type: 'rate', kbit: 100 });
@@ -81,11 +81,11 @@ describe('queues', () => {
     expect(tc.pass('n1', '10.219.7.2').map((what) => what.split(' ')[0])).toEqual(['netem', 'tbf']);
   });
 
-  test('an id works once at a time; a fault that is refused is nowhere, and the others go on', async () => {
+  test('rejects a duplicate id, and rolls back a failed fault without disturbing others', async () => {
     const tc = new PretendedTc();
     const queues = new LinkQueues(tc);
     await queues.apply(1, [A], delay(10));
-    await expect(queues.apply(1, [B], delay(10))).rejects.toThrow('fault 1 is already in place');
+    await expect(queues.apply(1, [B], delay(10))).rejects.toThrow('fault 1 is already active');
     tc.pass('n1', '10.219.7.2');
     tc.refuse = (_, line) =>
       line.includes('duplicate') ? 'netem: cannot mix duplicating netems' : undefined;
@@ -96,12 +96,12 @@ describe('queues', () => {
     expect(queues.has(2)).toBe(false);
     expect(tc.pass('n1', '10.219.7.2')).toEqual([disciplineOf(delay(10))]);
     for (const node of ['n2', 'n3', 'n4']) expect(tc.kernel(node).root).toBe(false);
-    // Counted before and after all was put in place anew.
+    // The counters include packets from before and after the rebuild.
     expect(await queues.undo(1)).toEqual({ packetsDelayed: 2, packetsDiscarded: 0 });
     expect(tc.kernel('n1').root).toBe(false);
   });
 
-  test('what could not be undone is still known, and can be undone later', async () => {
+  test('keeps a fault whose removal failed, so that it can be retried', async () => {
     const tc = new PretendedTc();
     const queues = new LinkQueues(tc);
     await queues.apply(1, [A], delay(10));
@@ -113,7 +113,7 @@ describe('queues', () => {
     expect(tc.kernel('n1').root).toBe(false);
   });
 
-  test('what a class still holds is let go before it is removed', async () => {
+  test('drains a class before removing it', async () => {
     const tc = new PretendedTc();
     const queues = new LinkQueues(tc);
     await queues.apply(1, [A], delay(10));
@@ -127,13 +127,13 @@ describe('queues', () => {
     });
     await new Promise((resolve) => setTimeout(resolve, 80));
     expect(undone).toBe(false);
-    // Nothing new goes in.
+    // No new packets enter the class.
     expect(tc.pass('n1', '10.219.7.2')).toEqual([]);
     Object.assign(held, { qlen: 0, packets: 3 });
     expect(await undo).toEqual({ packetsDelayed: 3, packetsDiscarded: 4 });
   });
 
-  test('what a rate holds when it is undone is sent at once', async () => {
+  test('releases queued packets immediately when a rate limit is healed', async () => {
     const tc = new PretendedTc();
     const queues = new LinkQueues(tc);
     await queues.apply(1, [A], delay(10));
@@ -149,7 +149,7 @@ describe('queues', () => {
     await queues.undo(1);
   });
 
-  test('a network that was made anew gets everything back; a node that is gone is no trouble', async () => {
+  test('restores faults in a recreated network and tolerates a removed node', async () => {
     const tc = new PretendedTc();
     const queues = new LinkQueues(tc);
     await queues.apply(1, [A, ['n2', 'n1']], delay(10));
@@ -162,7 +162,7 @@ describe('queues', () => {
     expect(tc.kernel('n2').root).toBe(false);
   });
 
-  test('each shape counts in words of its own', async () => {
+  test('reports counters specific to each shape', async () => {
     const tc = new PretendedTc();
     const queues = new LinkQueues(tc);
     const shapings: LinkShaping[] = [
@@ -185,7 +185,7 @@ describe('queues', () => {
   });
 
   test.each([1, 2, 3, 4, 5, 6, 7, 8])(
-    'whatever comes and goes, and whatever tc refuses: each link suffers what is on, no more (%i)',
+    'applies exactly the active faults to each link under random changes and tc failures (%i)',
     async (seed) => {
       const chance = random(seed);
       const tc = new PretendedTc();
@@ -209,7 +209,7 @@ describe('queues', () => {
   );
 });
 
-/** Puts a fault on, or takes one off. */
+/** Injects or heals a random fault. */
 async function step(
   chance: Random,
   queues: LinkQueues,

@@ -1,10 +1,10 @@
 /**
- * Disturbs links by tc, at the nodes that send: applied, counted, undone, by the id of the fault. Changes to one node
- * are made one after another.
+ * Shapes links with tc on the sending nodes. Faults are applied, counted and healed by id, and changes to one node are
+ * serialized.
  *
- * Links with the same faults share a class of tc. When one of these faults is undone, its links move to the class for
- * the faults that remain, and the old class is removed once it has sent the packets that it still holds. A rate is
- * the limit of a single link, so with a rate every destination has a class of its own.
+ * Links with the same set of faults share a tc class. When one of those faults is healed, its links move to the class
+ * for the remaining faults, and the old class is removed once it has drained. A rate limit applies to a single link, so
+ * each rate-limited destination gets its own class.
  */
 import type { NodeName } from '../../../base/operation.ts';
 import { within } from '../../../base/within.ts';
@@ -29,10 +29,10 @@ import {
   type QueueCount,
 } from './shaping.ts';
 
-/** How long to wait until an undone fault has sent the packets that it holds, and how often to look, in ms. */
+/** How long to wait for a healed fault's queues to drain. */
 const DRAIN_MS = 2_000;
 const LOOK_MS = 25;
-/** tc has 16 bits for them. Of several filters, the one with the lowest priority number wins. */
+/** tc handles and priorities are 16-bit numbers. The filter with the lowest priority number wins. */
 const FIRST_NUMBER = 0x10;
 const FIRST_PRIORITY = 50_000;
 
@@ -41,7 +41,7 @@ interface ShapedFault {
   readonly links: readonly Link[];
 }
 
-/** The discipline of a fault in one class. */
+/** The qdisc of one fault in one class. */
 interface LinkQueue {
   readonly id: number;
   readonly parent: string;
@@ -49,16 +49,16 @@ interface LinkQueue {
   readonly limits: boolean;
 }
 
-/** A class, the disciplines behind it in order, and the destinations that are sorted into it. */
+/** A tc class, its chain of qdiscs and the destinations that are classified into it. */
 interface LinkClass {
   readonly key: string;
   readonly minor: number;
   readonly queues: readonly LinkQueue[];
-  /** Priority of the filters of each destination. */
+  /** The priority of each destination's filters. */
   readonly filters: Map<NodeName, number>;
 }
 
-/** What tc holds at one node. */
+/** The tc state of one node. */
 interface Tree {
   readonly classes: Set<LinkClass>;
   number: number;
@@ -67,31 +67,31 @@ interface Tree {
 
 export class LinkQueues {
   readonly #site: Site;
-  /** In the order of their ids, which is the order in which they work on a packet. */
+  /** The active faults. They apply to a packet in the order of their ids. */
   readonly #faults = new Map<number, ShapedFault>();
   readonly #trees = new Map<NodeName, Tree>();
-  /** Nodes where a change failed half-way: everything there is removed before the next change. */
+  /** The nodes on which a change failed partway. Their tc state is cleared before the next change. */
   readonly #unclear = new Set<NodeName>();
-  /** What was counted in classes that are gone, by fault. */
+  /** The counters of removed classes, by fault. */
   readonly #past = new Map<number, QueueCount[]>();
-  /** Changes at one node follow each other. */
+  /** Serializes the changes to each node. */
   readonly #turns = new Turns();
 
   constructor(site: Site) {
     this.#site = site;
   }
 
-  /** True: a fault of this id is in place. */
+  /** Returns whether the fault is active. */
   has(id: number): boolean {
     return this.#faults.has(id);
   }
 
   /**
-   * Puts a fault in place at all nodes that send on its links. If it throws, it is in place nowhere; a
-   * `RangeError` if one of this id is already there.
+   * Applies a fault on every node that sends on its links, or on none if it throws. Throws a `RangeError` if the id is
+   * already active.
    */
   async apply(id: number, links: readonly Link[], shaping: LinkShaping): Promise<void> {
-    if (this.#faults.has(id)) throw new RangeError(`fault ${id} is already in place`);
+    if (this.#faults.has(id)) throw new RangeError(`fault ${id} is already active`);
     this.#faults.set(id, { shaping, links });
     this.#past.set(id, []);
     try {
@@ -105,8 +105,8 @@ export class LinkQueues {
   }
 
   /**
-   * Takes a fault back everywhere and says what it did. If it throws, the fault is in place again as far as
-   * tc allows, and undoing it can be tried again.
+   * Heals a fault and returns its counters. If it throws, the fault is restored as far as tc allows, and the call can
+   * be retried.
    */
   async undo(id: number): Promise<Counters> {
     const fault = this.#faults.get(id);
@@ -124,7 +124,7 @@ export class LinkQueues {
     return countersOf(fault.shaping, counted);
   }
 
-  /** Call when a node is gone, and its disciplines with it. */
+  /** Must be called when a node is removed, since its qdiscs disappear with it. */
   forget(node: NodeName): void {
     this.#trees.delete(node);
     this.#unclear.delete(node);
@@ -134,7 +134,7 @@ export class LinkQueues {
     }
   }
 
-  /** Puts everything back into a node's network that was made anew, as when a container starts again. */
+  /** Reapplies the faults in a node's recreated network, as after a container restart. */
   async renew(node: NodeName): Promise<void> {
     await this.#turns.take(node, async () => {
       this.#trees.delete(node);
@@ -143,7 +143,7 @@ export class LinkQueues {
     await this.#settle(node);
   }
 
-  /** Settles all nodes that send on these links, and then throws the first error. */
+  /** Reconciles every node that sends on these links, and then throws the first error, if any. */
   async #settleSenders(links: readonly Link[]): Promise<void> {
     const senders = new Set(links.map(([from]) => from));
     const done = await Promise.allSettled([...senders].map((node) => this.#settle(node)));
@@ -151,10 +151,10 @@ export class LinkQueues {
     if (failed !== undefined) throw failed.reason;
   }
 
-  /** Makes tc at a node hold what the faults ask for, and nothing else. */
+  /** Makes a node's tc state match the active faults exactly. */
   async #settle(node: NodeName): Promise<void> {
     const unused = await this.#turns.take(node, () =>
-      // After a failure, the second try removes everything and builds it anew.
+      // After a failure, the second attempt clears the node and rebuilds from scratch.
       this.#change(node).catch(() => this.#change(node)),
     );
     if (unused.length === 0) return;
@@ -162,7 +162,7 @@ export class LinkQueues {
     await this.#turns.take(node, () => this.#drop(node, unused));
   }
 
-  /** Adds the classes that are missing, moves links to them, and returns those that no link uses. */
+  /** Adds missing classes, moves links to them, and returns the classes that are now unused. */
   async #change(node: NodeName): Promise<readonly LinkClass[]> {
     if (this.#unclear.has(node)) await this.#clear(node);
     const wanted = this.#wanted(node);
@@ -171,7 +171,7 @@ export class LinkQueues {
     const tree = there ?? newTree();
     const lines = there === undefined ? [ROOT_LINE] : [];
     const removed: string[] = [];
-    // Classes without filters are about to be dropped, so they are not used again.
+    // Classes without filters are about to be dropped, so they are not reused.
     const used = [...tree.classes].filter(({ filters }) => filters.size > 0);
     const known = new Map(used.map((each) => [each.key, each]));
     const destinations = used.flatMap(({ filters }) => [...filters.keys()]);
@@ -212,7 +212,7 @@ export class LinkQueues {
     return made;
   }
 
-  /** The faults on a node's links, by destination. Links without faults are left out. */
+  /** Returns the faults on a node's links, by destination. Links without faults are omitted. */
   #wanted(node: NodeName): Map<NodeName, Wanted> {
     const ids = new Map<NodeName, number[]>();
     const order = [...this.#faults].sort(([a, x], [b, y]) => last(x) - last(y) || a - b);
@@ -228,7 +228,7 @@ export class LinkQueues {
     return new Map(each);
   }
 
-  /** Runs lines of tc. If one fails, everything at this node has to be built anew. */
+  /** Runs a tc batch. If it fails, the node is marked for a rebuild. */
   async #batch(node: NodeName, tree: Tree, lines: readonly string[]): Promise<void> {
     try {
       await this.#run(node, lines);
@@ -240,14 +240,14 @@ export class LinkQueues {
     }
   }
 
-  /** After a change that failed: removes our root, if there is one. */
+  /** Removes the root qdisc, if there is one, after a failed change. */
   async #clear(node: NodeName): Promise<void> {
     const counts = await this.#read(node);
     if (counts.some((count) => count.handle === ROOT)) await this.#run(node, [REMOVE_ROOT_LINE]);
     this.#unclear.delete(node);
   }
 
-  /** Waits until classes that no link uses have sent the packets that they still hold. */
+  /** Waits until unused classes have sent their queued packets. */
   async #drain(node: NodeName, classes: readonly LinkClass[]): Promise<void> {
     const queues = classes.flatMap((each) => each.queues);
     const slow = queues.filter((each) => each.limits);
@@ -265,7 +265,7 @@ export class LinkQueues {
     }
   }
 
-  /** Removes classes, and the root with the last of them. */
+  /** Removes classes, and the root qdisc together with the last one. */
   async #drop(node: NodeName, classes: readonly LinkClass[]): Promise<void> {
     const tree = this.#trees.get(node);
     const there = classes.filter((each) => tree?.classes.has(each) === true);
@@ -299,7 +299,7 @@ export class LinkQueues {
   }
 }
 
-/** The faults on one link, the key of the class for them, and the addresses of its destination. */
+/** The faults on one link, the key of their class and the addresses of the link's destination. */
 interface Wanted {
   readonly ids: readonly number[];
   readonly key: string;
@@ -310,12 +310,12 @@ function newTree(): Tree {
   return { classes: new Set(), number: FIRST_NUMBER, priority: FIRST_PRIORITY };
 }
 
-/** A rate works last: its queue would otherwise count what a netem behind it still holds. */
+/** Sorts rate limits last. Otherwise their queue would count the packets that a later netem still holds. */
 function last({ shaping }: ShapedFault): number {
   return shaping.type === 'rate' ? 1 : 0;
 }
 
-/** The counters of a fault, from what its disciplines counted. */
+/** Computes a fault's counters from the statistics of its qdiscs. */
 function countersOf(shaping: LinkShaping, counts: readonly QueueCount[]): Counters {
   const sum = (of: (count: QueueCount) => number): number =>
     counts.reduce((total, count) => total + of(count), 0);

@@ -1,7 +1,6 @@
 /**
- * What shaped links do to datagrams, measured: by netem where this machine's kernel has it, or under a
- * kernel that has, started by the command in `HERMES_NETEM_VM` (its words, then the program). What needs
- * no netem is measured here in any case.
+ * Measures the effect of link shaping on datagrams. The netem tests use this machine's kernel if it has netem, or else
+ * a VM started by the command prefix in `HERMES_NETEM_VM`. The other tests always run locally.
  */
 import { fileURLToPath } from 'node:url';
 import { beforeAll, describe, expect, test } from 'vitest';
@@ -15,7 +14,7 @@ const here = privilege !== null;
 const emulator = process.env['HERMES_NETEM_VM']?.split(' ').filter((word) => word !== '') ?? [];
 const netemHere = here && abilities.netem === true;
 const NETEM = ['delay', 'uniform', 'normal', 'pareto', 'reorder', 'duplicate', 'corrupt', 'rate'];
-/** An emulated machine is some ten times slower, and shares ours. */
+/** An emulated machine is about ten times slower and competes for this machine's CPUs. */
 const EMULATED_MS = 240_000;
 
 async function run(names: readonly string[], prefix: readonly string[] = []): Promise<LabReport> {
@@ -32,14 +31,14 @@ const slowest = (heard: Heard): number => Math.max(...times(heard));
 const numbers = ({ arrivals }: Heard): number => new Set(arrivals.map((each) => each.number)).size;
 const overtaken = ({ arrivals }: Heard): number =>
   arrivals.filter(({ number }, i) => i > 0 && number < (arrivals[i - 1]?.number ?? 0)).length;
-/** A share of so many, give or take five standard deviations. */
+/** Asserts that a count is the expected share of the total, within five standard deviations. */
 function expectShare(count: number, of: number, share: number): void {
   const deviation = 5 * Math.sqrt(of * share * (1 - share));
   expect(count).toBeGreaterThan(of * share - deviation);
   expect(count).toBeLessThan(of * share + deviation);
 }
 
-/** Both ways to the disturbed node: its own address and its stand-in in the hub. */
+/** Returns the results of both paths to the affected node: its own address and its proxy address. */
 const struck = (report: LabReport, name: string): Heard[] => {
   const { heard } = report.measured[name] as NonNullable<(typeof report.measured)[string]>;
   return [heard.n2, heard.hub];
@@ -53,7 +52,7 @@ function expectRateAndCopies(report: LabReport): void {
   expect(packetsPassed).toBe(rate.arrivals.length);
   expect(packetsDiscarded).toBe(rate.sent - rate.arrivals.length);
   expect(timesThrottled).toBeGreaterThan(0);
-  // 80 kbit/s are 10 bytes in a millisecond; 3,200 pass at once.
+  // 80 kbit/s is 10 bytes per millisecond, after an initial burst of 3,200 bytes.
   expect(slowest(rate)).toBeGreaterThan((rate.arrivals.length * 1000 - 3200) / 10);
 
   const heard = struck(report, 'duplicate');
@@ -75,19 +74,19 @@ function expectUndone(report: LabReport): void {
   expect(report.left.rules).not.toContain('HERMES');
 }
 
-/** Whatever n1 → n2 suffers, n1 → n3 does not. */
+/** Asserts that faults on n1 → n2 do not affect n1 → n3. */
 function expectOthersSpared(report: LabReport): void {
   for (const [name, { heard }] of Object.entries(report.measured)) {
     if (name === 'rate') continue;
     expect(heard.n3.arrivals, name).toHaveLength(heard.n3.sent);
-    // Two processors may swap a packet; a fault would swap dozens.
+    // Two CPUs may occasionally swap packets, but a fault would reorder dozens.
     expect(overtaken(heard.n3), name).toBeLessThan(3);
     expect(fastest(heard.n3), name).toBeLessThan(60);
   }
 }
 
 const natively = here && abilities.rate === true && abilities.copies === true;
-test.skipIf(!natively)('a rate and copies, measured, without netem', async () => {
+test.skipIf(!natively)('limits the rate and duplicates packets without netem', async () => {
   const report = await run(['rate', 'duplicate']);
   expectRateAndCopies(report);
   expectOthersSpared(report);
@@ -101,11 +100,11 @@ describe.skipIf(!netemHere && emulator.length === 0)(`netem${why}`, () => {
     report = await run(NETEM, netemHere ? [] : emulator);
   }, EMULATED_MS);
 
-  test('can do everything', () => {
+  test('supports every shape', () => {
     expect(new Set(Object.values(report.can))).toEqual(new Set([true]));
   });
 
-  test('delays: none too early, each by the law that was asked for', () => {
+  test('delays packets by at least the minimum and with the requested distribution', () => {
     for (const heard of ['delay', 'uniform', 'normal', 'pareto'].flatMap((name) =>
       struck(report, name),
     ))
@@ -129,7 +128,7 @@ describe.skipIf(!netemHere && emulator.length === 0)(`netem${why}`, () => {
       expect(counters(report, name)).toEqual({ packetsDelayed: 160, packetsDiscarded: 0 });
   });
 
-  test('reorders: some are held and overtaken, none is lost, and they are counted', () => {
+  test('reorders packets without losing any, and counts them', () => {
     const heard = struck(report, 'reorder');
     for (const each of heard) expect(each.arrivals).toHaveLength(each.sent);
     const { packetsReordered } = counters(report, 'reorder');
@@ -139,7 +138,7 @@ describe.skipIf(!netemHere && emulator.length === 0)(`netem${why}`, () => {
     expect(held).toBeGreaterThanOrEqual(packetsReordered ?? 0);
   });
 
-  test('corrupts: what is struck is dropped by its checksum, nothing false arrives', () => {
+  test('corrupts packets so that the checksum rejects them and no bad data arrives', () => {
     const heard = struck(report, 'corrupt');
     const arrivals = heard.flatMap((each) => each.arrivals);
     expectShare(arrivals.length, 160, 0.6);
@@ -147,9 +146,9 @@ describe.skipIf(!netemHere && emulator.length === 0)(`netem${why}`, () => {
     expect(counters(report, 'corrupt')).toEqual({ packetsExposed: 160, packetsDiscarded: 0 });
   });
 
-  test('limits a rate and sends copies', () => expectRateAndCopies(report));
+  test('limits the rate and duplicates packets', () => expectRateAndCopies(report));
 
-  test('two on one link add up; one undone, the other stays, and what was held still arrives', () => {
+  test('adds up two delays on a link, and keeps one and all queued packets when the other is healed', () => {
     const { both, during, second } = report.together as NonNullable<LabReport['together']>;
     for (const heard of [both, during, second])
       for (const target of [heard.n2, heard.hub]) expect(numbers(target)).toBe(target.sent);
@@ -161,9 +160,9 @@ describe.skipIf(!netemHere && emulator.length === 0)(`netem${why}`, () => {
     expect(fastest(both.n3)).toBeLessThan(60);
   });
 
-  test('a fault that tc refuses leaves the others as they were', () => {
+  test('leaves other faults intact when tc rejects one', () => {
     const { said, other } = report.refused as NonNullable<LabReport['refused']>;
-    // Older kernels take both.
+    // Older kernels accept both faults.
     if (said !== '') expect(said).toContain('cannot mix duplicating netems');
     expect(numbers(other.n2)).toBe(other.n2.sent);
     expect(fastest(other.n2)).toBeGreaterThanOrEqual(80);
@@ -171,7 +170,7 @@ describe.skipIf(!netemHere && emulator.length === 0)(`netem${why}`, () => {
     expect(other.n3.arrivals).toHaveLength(other.n3.sent);
   });
 
-  test('strikes no other link, and undone leaves nothing', () => {
+  test('affects no other link and leaves nothing behind when healed', () => {
     expectOthersSpared(report);
     expectUndone(report);
   });

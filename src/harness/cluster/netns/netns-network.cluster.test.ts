@@ -15,7 +15,9 @@ const LINKS: readonly Link[] = NODES.flatMap((from) =>
   NODES.filter((to) => to !== from).map((to): Link => [from, to]),
 );
 const isRoot = process.getuid?.() === 0;
-/** Root is tried as root and as nobody in a user namespace; anybody else as they are. */
+/**
+ * When run as root, the tests cover both root and `nobody` in a user namespace. Otherwise they cover the current user.
+ */
 const WAYS: readonly (readonly [Privilege, readonly string[]])[] = isRoot
   ? [
       ['root', []],
@@ -28,7 +30,7 @@ const WAYS: readonly (readonly [Privilege, readonly string[]])[] = isRoot
 
 const { privilege } = await probeNetns();
 
-/** The outer process of a network in namespaces, and orders to the one inside. */
+/** Wraps the outer process of a namespaced network and sends commands to the process inside. */
 class Lab {
   readonly outer: ChildProcess;
   readonly #open = new Map<
@@ -69,7 +71,7 @@ class Lab {
     return this.#answer(number) as Promise<T>;
   }
 
-  /** Sends a datagram over every link, direct and through the hub, and says which never arrived. */
+  /** Sends a datagram over every link, directly and through the hub, and returns the links on which none arrived. */
   async silent(): Promise<string[]> {
     const expected: string[] = [];
     for (const [from, to] of LINKS) {
@@ -89,7 +91,7 @@ class Lab {
     return expected.filter((text) => !arrived.includes(text));
   }
 
-  /** Sends `count` numbered datagrams over a link and says which arrived. */
+  /** Sends `count` numbered datagrams over a link and returns the numbers that arrived. */
   async numbered(from: string, to: string, count: number): Promise<number[]> {
     const texts = Array.from({ length: count }, (_, at) => String(at));
     await this.ask({
@@ -109,7 +111,7 @@ class Lab {
     return this.#hear(count, 'closed');
   }
 
-  /** What the agents heard, until it is `count` of them or nothing more came for 600 ms. */
+  /** Collects the agents' messages until there are `count` of them or none has arrived for 600 ms. */
   async #hear(count: number, type: string): Promise<string[]> {
     const texts: string[] = [];
     for (let quiet = 0; quiet < 30 && texts.length < count; quiet++) {
@@ -131,7 +133,7 @@ class Lab {
 
 const hasLegacy = privilege !== null && findTool('iptables-legacy-restore') !== undefined;
 
-test.skipIf(!hasLegacy)('rules work through the older iptables too', async () => {
+test.skipIf(!hasLegacy)('works with legacy iptables', async () => {
   const [[way, prefix]] = WAYS as [(typeof WAYS)[number]];
   const lab = new Lab(way, prefix, 'iptables-legacy');
   try {
@@ -153,7 +155,7 @@ function sleep(ms: number): Promise<void> {
 }
 
 describe.skipIf(privilege === null).each(WAYS)(
-  'a network in namespaces, made as %s',
+  'a namespaced network created as %s',
   (way, prefix) => {
     let lab: Lab;
     beforeAll(async () => {
@@ -164,11 +166,11 @@ describe.skipIf(privilege === null).each(WAYS)(
       lab.outer.kill('SIGKILL');
     });
 
-    test('every node reaches every other, directly and through the hub', async () => {
+    test('connects every node to every other, directly and through the hub', async () => {
       expect(await lab.silent()).toEqual([]);
     });
 
-    test('a cut silences exactly its directed links, and undoing it brings exactly them back', async () => {
+    test('cuts exactly the given directed links and restores exactly those on heal', async () => {
       await lab.ask({ do: 'cut', id: 1, links: [['n1', 'n2']] });
       expect(await lab.silent()).toEqual(['n1 n2 direct', 'n1 n2 hub']);
       const counters = await lab.ask<Counters>({ do: 'undo', id: 1 });
@@ -178,7 +180,7 @@ describe.skipIf(privilege === null).each(WAYS)(
       expect(await lab.ask({ do: 'clean' })).toBe(true);
     });
 
-    test('faults on the same link do not undo each other', async () => {
+    test('keeps overlapping faults on one link independent', async () => {
       await lab.ask({
         do: 'cut',
         id: 2,
@@ -207,18 +209,18 @@ describe.skipIf(privilege === null).each(WAYS)(
       expect(await lab.ask({ do: 'clean' })).toBe(true);
     });
 
-    test('a share of the packets is lost, and the count is the count of those that did not arrive', async () => {
+    test('drops a share of the packets and counts exactly those that did not arrive', async () => {
       await lab.ask({ do: 'lose', id: 4, links: [['n1', 'n3']], percent: 25, burst: 1 });
       const arrived = await lab.numbered('n1', 'n3', 400);
       const { packets } = await lab.ask<{ packets: number }>({ do: 'undo', id: 4 });
       expect(packets).toBe(400 - arrived.length);
-      // Five standard deviations around 100.
+      // The bounds are five standard deviations around 100.
       expect(packets).toBeGreaterThan(56);
       expect(packets).toBeLessThan(144);
       expect(await lab.numbered('n1', 'n3', 50)).toHaveLength(50);
     });
 
-    test('burst loss takes runs of the given length, in the given share', async () => {
+    test('drops bursts of the given length at the given rate', async () => {
       await lab.ask({ do: 'lose', id: 5, links: [['n1', 'n3']], percent: 25, burst: 5 });
       const arrived = new Set(await lab.numbered('n1', 'n3', 200));
       const { packets } = await lab.ask<{ packets: number }>({ do: 'undo', id: 5 });
@@ -231,7 +233,7 @@ describe.skipIf(privilege === null).each(WAYS)(
       );
     });
 
-    test('connections of the links are reset in whichever direction they were dialled, no others', async () => {
+    test('resets only the connections of the given links, whichever side opened them', async () => {
       await lab.connect('n1', NETNS.node('n2'));
       await lab.connect('n2', NETNS.node('n1'));
       await lab.connect('n1', NETNS.node('n3'));
@@ -241,7 +243,7 @@ describe.skipIf(privilege === null).each(WAYS)(
       expect((await lab.closed(5)).toSorted()).toEqual(both);
     });
 
-    test('a fault that cannot be applied everywhere is applied nowhere', async () => {
+    test('rolls back a fault that cannot be applied on every node', async () => {
       const links: Link[] = [
         ['n1', 'n2'],
         ['n1', 'n9'],
@@ -250,23 +252,23 @@ describe.skipIf(privilege === null).each(WAYS)(
       expect(await lab.ask({ do: 'clean' })).toBe(true);
       await lab.ask({ do: 'cut', id: 6, links: [['n1', 'n2']] });
       await expect(lab.ask({ do: 'cut', id: 6, links: [['n2', 'n1']] })).rejects.toThrow(
-        'fault 6 is already in place',
+        'fault 6 is already active',
       );
       await lab.ask({ do: 'undo', id: 6 });
       expect(await lab.ask({ do: 'undo', id: 6 })).toEqual({ packets: 0, bytes: 0 });
       expect(await lab.silent()).toEqual([]);
     });
 
-    test('destroyed, nothing of it is left', async () => {
+    test('leaves nothing behind when destroyed', async () => {
       expect(await lab.ask({ do: 'destroy' })).toEqual([]);
       expect(await lab.ask({ do: 'destroy' })).toEqual([]);
     });
 
-    test('killed from outside, it takes every process and namespace with it', async () => {
+    test('removes every process and namespace when killed externally', async () => {
       const doomed = new Lab(way, prefix);
       await doomed.ready();
       const inside = descendants(doomed.outer.pid as number);
-      // unshare's child (process 1) and the three agents.
+      // These are the child of unshare (PID 1) and the three agents.
       expect(inside.length).toBeGreaterThanOrEqual(4);
       const namespaces = new Set(inside.map((pid) => networkNamespace(pid)));
       expect(namespaces.size).toBeGreaterThanOrEqual(4);
@@ -289,7 +291,7 @@ function descendants(pid: number): number[] {
   return children.flatMap((child) => [child, ...descendants(child)]);
 }
 
-/** Running, or not yet reaped by somebody who still may. */
+/** Returns whether the process is running, or is a zombie that may still be reaped. */
 function isAlive(pid: number): boolean {
   try {
     return !/^State:\s+Z/m.test(readFileSync(`/proc/${pid}/status`, 'utf8'));

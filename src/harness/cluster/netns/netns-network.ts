@@ -1,6 +1,6 @@
 /**
- * The network of the netns runtime: a network namespace for each node, and the hub, whose namespace has the bridge,
- * the link proxies and the process that runs this code. That process must have been started by `unshareCommand`.
+ * The network of the netns runtime. Each node has a network namespace. The hub's namespace holds the bridge, the link
+ * proxies and the process that runs this code, which must have been started with `unshareCommand`.
  */
 import type { NodeName } from '../../../base/operation.ts';
 import { UserError } from '../../../base/user-error.ts';
@@ -13,9 +13,9 @@ import { ToolFailed } from './tool.ts';
 import { prepareMounts } from './unshare.ts';
 
 export interface NetnsOptions {
-  /** Which iptables works here (`probeNetns`). Default `iptables`. */
+  /** The iptables variant that `probeNetns` found to work. The default is `iptables`. */
   readonly iptables?: IptablesName | undefined;
-  /** Folders under `/run` that programs must find (the state folder, if it lies there). */
+  /** The directories under `/run` that must stay visible, such as the state directory. */
   readonly keep?: readonly string[];
 }
 
@@ -32,12 +32,12 @@ export class NetnsNetwork implements Network {
 
   async create(nodes: readonly NodeName[]): Promise<void> {
     this.#nodes = nodes;
-    await step('give the namespaces a /run of their own', () => prepareMounts(this.#keep));
-    await step(`lay the network of ${nodes.length} nodes`, () => layNetwork(nodes));
+    await step('mount a private /run for the namespaces', () => prepareMounts(this.#keep));
+    await step(`create the network for ${nodes.length} nodes`, () => layNetwork(nodes));
   }
 
   async add(node: NodeName): Promise<void> {
-    await step(`give ${node} a namespace`, () => layNode(node));
+    await step(`create the namespace of ${node}`, () => layNode(node));
     this.#nodes = [...this.#nodes, node];
   }
 
@@ -80,7 +80,7 @@ async function step(what: string, fn: () => Promise<void>): Promise<void> {
     if (!(error instanceof ToolFailed)) throw error;
     throw new UserError(
       `could not ${what}: ${error.message}`,
-      'hermes doctor says what this machine lacks.',
+      'Run hermes doctor to see what is missing.',
     );
   }
 }

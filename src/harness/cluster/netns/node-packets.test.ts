@@ -1,4 +1,4 @@
-/** Which means each fault is done by, on kernels that have more or less of them. */
+/** Tests which mechanism implements each fault on kernels with different features. */
 import { describe, expect, test } from 'vitest';
 import type { NodeName } from '../../../base/operation.ts';
 import type { Link } from '../../nemesis/fault.ts';
@@ -9,7 +9,7 @@ import type { Site } from './site.ts';
 const LINKS: readonly Link[] = [['n1', 'n2']];
 const UNKNOWN = 'Error: Specified qdisc kind is unknown.';
 
-/** tc in memory, and an iptables that counts nothing; `lacks`: modules that its kernel has not. */
+/** A site with an in-memory tc and an iptables that counts nothing. `lacks` lists the missing kernel modules. */
 class Pretended implements Site {
   readonly tc = new PretendedTc();
   readonly calls: string[] = [];
@@ -39,8 +39,8 @@ class Pretended implements Site {
   }
 }
 
-describe('packets of nodes', () => {
-  test('are delayed by netem; what was tried once is not tried again', async () => {
+describe('node packets', () => {
+  test('are delayed by netem, which is probed only once', async () => {
     const site = new Pretended();
     const packets = new NodePackets('iptables', site);
     for (const shape of ['delay', 'reorder', 'corrupt', 'rate', 'duplicate'] as const)
@@ -54,16 +54,16 @@ describe('packets of nodes', () => {
     expect(site.tc.kernel('n1').root).toBe(false);
   });
 
-  test('are repeated by a rule where that can be, counted, and by netem elsewhere', async () => {
+  test('are duplicated and counted by an iptables rule if possible, and by netem otherwise', async () => {
     const site = new Pretended();
     const packets = new NodePackets('iptables', site);
     await packets.apply(1, LINKS, { type: 'duplicate', percent: 10 });
     expect(site.tc.kernel('n1').root).toBe(false);
     await expect(packets.apply(1, LINKS, { type: 'duplicate', percent: 10 })).rejects.toThrow(
-      'already in place',
+      'already active',
     );
     expect(await packets.undo(1)).toEqual({ packetsDuplicated: 5 });
-    // The id is free again, and then counts what it drops.
+    // The id can be reused, and then counts dropped packets.
     await packets.apply(1, LINKS, { type: 'lose', percent: 10, burst: 1 });
     expect(await packets.undo(1)).toEqual({ packets: 5, bytes: 300 });
 
@@ -74,7 +74,7 @@ describe('packets of nodes', () => {
     expect(await others.undo(1)).toEqual({ packetsExposed: 1, packetsDiscarded: 0 });
   });
 
-  test('without netem: a rate and copies, and for the rest the reason', async () => {
+  test('support rate limits and duplication without netem, with a reason for the rest', async () => {
     const packets = new NodePackets('iptables', new Pretended('netem'));
     expect(await packets.can('rate', 'n1')).toBe(true);
     expect(await packets.can('duplicate', 'n1')).toBe(true);
@@ -87,7 +87,7 @@ describe('packets of nodes', () => {
     expect(await bare.can('rate', 'n1')).toBe('the kernel has no sch_tbf');
   });
 
-  test('a trial that failed for another reason says what was said, and is made again', async () => {
+  test('report a transient probe failure and probe again', async () => {
     const site = new Pretended();
     const packets = new NodePackets('iptables', site);
     site.tc.refuse = () => 'Operation not permitted';
@@ -96,20 +96,20 @@ describe('packets of nodes', () => {
     expect(await packets.can('rate', 'n1')).toBe(true);
   });
 
-  test('a node without a network now proves nothing', async () => {
+  test('draw no conclusion from a node that currently has no network', async () => {
     const silent: Site = { addresses: () => [], run: async () => '' };
     const packets = new NodePackets('iptables', silent);
     for (const shape of ['rate', 'delay', 'duplicate'] as const)
-      expect(await packets.can(shape, 'n1')).toMatch(/no network now/);
+      expect(await packets.can(shape, 'n1')).toMatch(/currently has no network/);
   });
 
-  test('no links: nothing is done', async () => {
+  test('are untouched by a fault without links', async () => {
     const site = new Pretended();
     await new NodePackets('iptables', site).apply(1, [], { type: 'rate', kbit: 64 });
     expect([...site.tc.lines, ...site.calls]).toEqual([]);
   });
 
-  test('a network that was made anew gets rules and queues back; a node that is gone loses both', async () => {
+  test('restore rules and queues in a recreated network and forget those of a removed node', async () => {
     const site = new Pretended();
     const packets = new NodePackets('iptables', site);
     await packets.apply(1, LINKS, { type: 'cut' });
@@ -130,7 +130,7 @@ describe('packets of nodes', () => {
     expect(site.calls).toContain('n2: iptables-save -c -t filter');
   });
 
-  test('connections are reset at the site', async () => {
+  test('have their connections reset through the site', async () => {
     const site = new Pretended();
     expect(await new NodePackets('iptables', site).disconnect(LINKS)).toBe(1);
     expect(site.calls).toEqual(['n1: ss -HKtn ( dst 10.219.7.102 or dst 10.219.7.2 )']);

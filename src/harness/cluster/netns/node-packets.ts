@@ -1,6 +1,6 @@
 /**
- * Faults on packets, for all runtimes in which nodes have networks of their own: iptables drops and repeats packets,
- * tc does the rest. What the kernel can do is tried once, when it is first needed.
+ * Implements packet faults for every runtime in which nodes have their own networks. iptables drops and duplicates
+ * packets, and tc does the rest. Each kernel feature is probed once, on first use.
  */
 import type { NodeName } from '../../../base/operation.ts';
 import { within } from '../../../base/within.ts';
@@ -17,11 +17,11 @@ export class NodePackets implements PacketFaults {
   readonly #iptables: IptablesName;
   readonly #rules: FaultRules;
   readonly #queues: LinkQueues;
-  /** Faults whose rules repeat packets instead of dropping them. */
+  /** The faults whose rules duplicate packets instead of dropping them. */
   readonly #copying = new Set<number>();
   readonly #tried = new Map<string, Promise<true | string>>();
 
-  /** `iptables`: the one whose rules work at this site. */
+  /** @param iptables The variant that works at this site. */
   constructor(iptables: IptablesName, site: Site = NETNS_SITE) {
     this.#site = site;
     this.#iptables = iptables;
@@ -32,12 +32,12 @@ export class NodePackets implements PacketFaults {
   async apply(id: number, links: readonly Link[], effect: PacketEffect): Promise<void> {
     if (effect.type === 'cut' || effect.type === 'lose')
       return this.#rules.apply(id, links, effect);
-    if (this.#rules.has(id)) throw new RangeError(`fault ${id} is already in place`);
+    if (this.#rules.has(id)) throw new RangeError(`fault ${id} is already active`);
     const first = links[0]?.[0];
     if (first === undefined) return;
     const able = await this.can(effect.type, first);
     if (able !== true) throw new Error(able);
-    // An iptables rule is better than netem here: its copies are counted, and several such faults can be on at once.
+    // An iptables rule is preferred to netem, because it counts the duplicates and allows several such faults at once.
     if (effect.type === 'duplicate' && (await this.#copies(first)) === true) {
       await this.#rules.apply(id, links, effect);
       this.#copying.add(id);
@@ -61,15 +61,15 @@ export class NodePackets implements PacketFaults {
     return disconnect(links, this.#site);
   }
 
-  /** Call when a node is gone, and its network with it. */
+  /** Must be called when a node and its network are removed. */
   forget(node: NodeName): void {
     this.#rules.forget(node);
     this.#queues.forget(node);
   }
 
   /**
-   * Puts all faults that are on back into a node's network that was made anew, as when a container starts again.
-   * Throws what the site throws.
+   * Reapplies all active faults in a node's recreated network, as after a container restart. Errors from the site
+   * propagate.
    */
   async renew(node: NodeName): Promise<void> {
     await this.#rules.renew(node);

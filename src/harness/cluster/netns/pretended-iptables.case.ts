@@ -1,17 +1,17 @@
 /**
- * iptables in memory, as far as faults use it: what the kernel refuses is refused here too, and a
- * refused text changes nothing.
+ * An in-memory iptables that covers what faults use. It rejects what the kernel would reject, and rejected input
+ * changes nothing.
  */
 import type { Site } from './site.ts';
 
 interface Table {
-  /** Lines of each chain, in order. */
+  /** The rules of each chain, in order. */
   readonly chains: Map<string, string[]>;
 }
 
 export class PretendedIptables implements Site {
   readonly calls: string[] = [];
-  /** Says why a command at a node fails; undefined: it does not. `late`: it fails after it was done. */
+  /** Returns the error with which a command should fail, if any. If `late` is set, it fails after taking effect. */
   refuse: (node: string, command: string) => { why: string; late?: boolean } | undefined = () =>
     undefined;
   readonly #tables = new Map<string, Table>();
@@ -30,12 +30,12 @@ export class PretendedIptables implements Site {
     return said;
   }
 
-  /** The network of a node is made anew. */
+  /** Simulates the recreation of a node's network. */
   reset(node: string): void {
     this.#tables.delete(node);
   }
 
-  /** All rules of a node: `CHAIN rule`. */
+  /** Returns all of a node's rules, each as `CHAIN rule`. */
   rules(node: string): string[] {
     return [...this.#table(node).chains].flatMap(([chain, lines]) =>
       lines.map((line) => `${chain} ${line}`),

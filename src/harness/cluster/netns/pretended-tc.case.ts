@@ -1,7 +1,4 @@
-/**
- * A site whose nodes have tc in memory: it obeys the lines that shaping writes as the kernel would, and
- * refuses what the kernel refuses. Test only.
- */
+/** A test site with an in-memory tc on each node. It applies and rejects the shaping commands as the kernel would. */
 import type { NodeName } from '../../../base/operation.ts';
 import { NETNS } from './addresses.ts';
 import type { Site } from './site.ts';
@@ -21,7 +18,7 @@ interface Kernel {
   root: boolean;
   readonly classes: Set<string>;
   readonly qdiscs: Map<string, Qdisc>;
-  /** Class by priority and address. */
+  /** The class for each priority and address. */
   readonly filters: Map<number, Map<string, string>>;
 }
 
@@ -34,9 +31,9 @@ const none = (): Kernel => ({
 
 export class PretendedTc implements Site {
   readonly #kernels = new Map<NodeName, Kernel>();
-  /** Every line that was obeyed, with its node. */
+  /** Every command that was applied, with its node. */
   readonly lines: string[] = [];
-  /** Says why a line is refused; undefined: it is obeyed. */
+  /** Returns the error with which a command should fail, if any. */
   refuse: (node: NodeName, line: string) => string | undefined = () => undefined;
 
   addresses(node: NodeName): readonly string[] {
@@ -44,7 +41,7 @@ export class PretendedTc implements Site {
   }
 
   async run(node: NodeName, argv: readonly string[], input?: string): Promise<string> {
-    // Others get their turn, as while a program runs.
+    // Yield to other tasks, as running a real command would.
     await new Promise((resolve) => setImmediate(resolve));
     const kernel = this.kernel(node);
     if (argv[1] === '-s') {
@@ -68,12 +65,15 @@ export class PretendedTc implements Site {
     return kernel;
   }
 
-  /** The network of a node was made anew. */
+  /** Simulates the recreation of a node's network. */
   reset(node: NodeName): void {
     this.#kernels.delete(node);
   }
 
-  /** What a packet from a node to an address passes, in order; it is counted there. */
+  /**
+   * Simulates a packet from a node to an address. Returns the qdiscs that it passes, in order, and updates their
+   * counters.
+   */
   pass(node: NodeName, address: string): string[] {
     const kernel = this.kernel(node);
     const priorities = [...kernel.filters.keys()].toSorted((a, b) => a - b);
@@ -98,7 +98,7 @@ function shown({ handle, parent, packets, qlen, drops, requeues, overlimits }: Q
   return { kind: 'netem', handle, parent, bytes, packets, drops, overlimits, requeues, qlen };
 }
 
-/** Does what a line says; what it returns is why not. */
+/** Applies a command. Returns the error if it is rejected. */
 function obey(kernel: Kernel, line: string): string | undefined {
   const words = line.split(' ');
   const after = (word: string): string => words[words.indexOf(word) + 1] as string;
@@ -112,7 +112,7 @@ function obey(kernel: Kernel, line: string): string | undefined {
     case 'qdisc change': {
       const qdisc = kernel.qdiscs.get(after('handle'));
       if (qdisc === undefined || qdisc.parent !== after('parent')) return 'Error: not found.';
-      // A faster one sends what it holds.
+      // Raising the rate releases the queued packets.
       Object.assign(qdisc, { packets: qdisc.packets + qdisc.qlen, qlen: 0 });
       return undefined;
     }
@@ -156,7 +156,7 @@ function addQdisc(
   return undefined;
 }
 
-/** Refused while a filter leads there. What is behind it goes with it. */
+/** Removes a class and its qdiscs. This fails while a filter still refers to the class. */
 function removeClass(kernel: Kernel, id: string): string | undefined {
   const used = [...kernel.filters.values()].some((filters) => [...filters.values()].includes(id));
   if (used) return 'Error: HTB class in use.';

@@ -1,4 +1,4 @@
-/** What a probe says of machines that these tests do not run on: programs in the place of the real ones. */
+/** Tests the probe on other kinds of machines by replacing the real programs with stubs. */
 import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
@@ -26,7 +26,7 @@ function program(name: string, script: string): void {
   chmodSync(join(folder, name), 0o755);
 }
 
-/** What the process inside the namespaces would print. */
+/** Returns the output that the process inside the namespaces would print. */
 function inside(
   abilities: Partial<Measured['abilities']>,
   iptables: Measured['iptables'] = 'iptables',
@@ -35,8 +35,8 @@ function inside(
   program('unshare', `echo '${JSON.stringify({ iptables, abilities: all })}'`);
 }
 
-describe('a probe', () => {
-  test('takes what was measured inside, and says how to mend what failed', async () => {
+describe('probeNetns', () => {
+  test('returns the features probed inside and suggests fixes for failures', async () => {
     inside({ netem: 'qdisc kind is unknown' });
     const probe = await probeNetns();
     expect(netnsTrouble(probe)).toBeUndefined();
@@ -47,7 +47,7 @@ describe('a probe', () => {
     });
   });
 
-  test('without rules that drop there is no such cluster', async () => {
+  test('reports netns as unusable if rules cannot drop packets', async () => {
     inside({ drop: 'no table', loss: 'no table' }, null);
     expect(netnsTrouble(await probeNetns())).toMatchObject({
       why: 'no table',
@@ -55,33 +55,33 @@ describe('a probe', () => {
     });
   });
 
-  test('namespaces that are forbidden: what was said, and what usually helps', async () => {
+  test('reports the error and the usual fix if namespaces are forbidden', async () => {
     program('unshare', 'echo "unshare failed: Operation not permitted" >&2; exit 1');
     const probe = await probeNetns();
     expect(probe.privilege).toBeNull();
     const trouble = netnsTrouble(probe);
     expect(trouble?.why).toContain('Operation not permitted');
-    // Whoever is root is not told to become it, nor of switches for others.
+    // Root is not advised to become root or to change settings for other users.
     if (userInfo().uid === 0)
       expect(trouble?.mend).toMatch(/--cap-add SYS_ADMIN --cap-add NET_ADMIN/);
     else expect(trouble?.mend).toMatch(/as root/i);
   });
 
-  test('namespaces whose network does not carry packets count as none', async () => {
+  test('treats namespaces whose network carries no packets as unavailable', async () => {
     inside({ network: 'a packet did not arrive' });
     expect((await probeNetns()).privilege).toBeNull();
   });
 
-  test('elsewhere than on Linux there are none', async () => {
+  test('reports no namespaces outside Linux', async () => {
     Object.defineProperty(process, 'platform', { value: 'darwin' });
     expect(netnsTrouble(await probeNetns())).toMatchObject({
-      why: 'network namespaces exist on Linux only',
+      why: 'network namespaces require Linux',
       mend: expect.stringContaining('--runtime process'),
     });
   });
 });
 
-test('where no network can be made, nothing else is tried', async () => {
+test('skips the other probes if the network cannot be created', async () => {
   program('mount', 'echo "mount: permission denied" >&2; exit 32');
   const { iptables, abilities } = await measureAbilities();
   expect(iptables).toBeNull();
@@ -91,7 +91,7 @@ test('where no network can be made, nothing else is tried', async () => {
   );
 });
 
-test('a network takes one process for the hub and one for each node', async () => {
+test('creates a network with one command for the hub and one per node', async () => {
   program('ip', `{ echo "ip $*"; cat; echo; } >> ${folder}/called.$$`);
   await layNetwork(['n1', 'n2']);
   await removeNetwork(['n1', 'n2']);

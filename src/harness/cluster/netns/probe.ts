@@ -1,7 +1,7 @@
 /**
- * Can this machine run a cluster in network namespaces? This is measured, not guessed from versions: a small network
- * is made, cut, healed and removed in the same way as for a real cluster. Takes about 0.3 s. Whatever does not work
- * comes with the error, and with what to do about it.
+ * Checks whether this machine can run a cluster in network namespaces. Instead of guessing from versions, it creates,
+ * cuts, heals and removes a small network exactly as for a real cluster, which takes about 0.3 s. Each failure is
+ * reported with its error and a suggested fix.
  */
 import { readFileSync } from 'node:fs';
 import { extname } from 'node:path';
@@ -12,28 +12,28 @@ import type { IptablesName } from './fault-rules.ts';
 import { findTool, tool } from './tool.ts';
 import { ownPrivilege, unshareCommand, type Privilege } from './unshare.ts';
 
-/** Something that does not work: why, and what to do about it. One sentence each. */
+/** A failed check, with one sentence each for the reason and the suggested fix. */
 export interface Trouble {
   readonly why: string;
   readonly mend: string;
 }
 
 export interface NetnsProbe {
-  /** Who can make the namespaces; null: nobody, and then none of the abilities is there. */
+  /** The privilege with which namespaces can be created. If it is null, no feature is available. */
   readonly privilege: Privilege | null;
-  /** The iptables whose rules drop packets; null: none. */
+  /** The iptables variant that can drop packets, or null if none can. */
   readonly iptables: IptablesName | null;
   readonly abilities: Readonly<Record<Ability, true | Trouble>>;
 }
 
-/** Why no cluster can run in namespaces here; undefined: it can. */
+/** Returns the problem that prevents netns clusters from running, if any. */
 export function netnsTrouble(probe: NetnsProbe): Trouble | undefined {
   const { network, drop } = probe.abilities;
   if (network !== true) return network;
   return drop === true ? undefined : drop;
 }
 
-/** Measures. Never throws: whatever goes wrong is an answer. */
+/** Runs the probe. Failures are reported in the result rather than thrown. */
 export async function probeNetns(): Promise<NetnsProbe> {
   const missing = missingPrograms();
   if (missing !== undefined) return nothing(missing);
@@ -48,7 +48,7 @@ export async function probeNetns(): Promise<NetnsProbe> {
   return nothing(first as Trouble);
 }
 
-/** The programs that the netns runtime starts, by the Debian package that holds them. */
+/** The programs that the netns runtime needs, by Debian package. */
 const PROGRAMS: Readonly<Record<string, readonly string[]>> = {
   'util-linux': ['unshare', 'nsenter', 'mount'],
   iproute2: ['ip', 'ss', 'tc'],
@@ -57,7 +57,7 @@ const PROGRAMS: Readonly<Record<string, readonly string[]>> = {
 
 function missingPrograms(): Trouble | undefined {
   if (process.platform !== 'linux') {
-    const why = 'network namespaces exist on Linux only';
+    const why = 'network namespaces require Linux';
     return { why, mend: 'Use --runtime process, whose link proxy needs no privileges.' };
   }
   const lacking = Object.entries(PROGRAMS).filter(([, names]) =>
@@ -68,13 +68,13 @@ function missingPrograms(): Trouble | undefined {
   const packages = lacking.map(([name]) => name).join(' ');
   return {
     why: `not installed: ${names.join(', ')}`,
-    mend: `Install them, on Debian by: apt-get install ${packages}`,
+    mend: `Install them (on Debian: apt-get install ${packages}).`,
   };
 }
 
 /**
- * Why users without rights cannot make namespaces here; undefined: they can. Only root has to ask this, since root's
- * own namespaces do not show it; for other users `probeNetns` does, and this gives undefined. Linux only.
+ * Returns the problem that prevents unprivileged users from creating namespaces, if any. Only root needs this check,
+ * because `probeNetns` already covers it for other users. It works only on Linux.
  */
 export async function userNamespaceTrouble(): Promise<Trouble | undefined> {
   if (ownPrivilege() !== 'root') return undefined;
@@ -87,7 +87,7 @@ export async function userNamespaceTrouble(): Promise<Trouble | undefined> {
   }
 }
 
-/** In ms. It takes 0.3 s, but many times that on an emulated or very busy machine. */
+/** The probe normally takes 0.3 s, but much longer on an emulated or very busy machine. */
 const PATIENCE_MS = 40_000;
 
 async function measure(privilege: Privilege): Promise<Measured | Trouble> {
@@ -104,12 +104,12 @@ async function measure(privilege: Privilege): Promise<Measured | Trouble> {
 }
 
 /**
- * What to do if namespaces cannot be made. For users without rights, a setting of the kernel usually forbids them.
- * Root needs no such setting: if it fails, it is root of a container with fewer capabilities.
+ * Suggests a fix for a failure to create namespaces. For unprivileged users the cause is usually a sysctl. For root it
+ * is usually a container with reduced capabilities.
  */
 function mendNamespaces(privilege: Privilege): string {
   if (privilege === 'root')
-    return 'This root has not all rights, as in a container: start it with --cap-add SYS_ADMIN --cap-add NET_ADMIN --security-opt apparmor=unconfined.';
+    return 'Root lacks some capabilities here. If this is a container, start it with --cap-add SYS_ADMIN --cap-add NET_ADMIN --security-opt apparmor=unconfined.';
   const userSwitches: readonly (readonly [string, string, string])[] = [
     ['kernel/unprivileged_userns_clone', '0', '1'],
     ['kernel/apparmor_restrict_unprivileged_userns', '1', '0'],
@@ -119,7 +119,7 @@ function mendNamespaces(privilege: Privilege): string {
     if (kernelSwitch(path) === bad)
       return `As root: sysctl ${path.replaceAll('/', '.')}=${good}, or run as root.`;
   }
-  return 'Run as root, or let the system allow user namespaces. A container allows them with --security-opt seccomp=unconfined --security-opt systempaths=unconfined.';
+  return 'Run as root, or enable user namespaces. In a container, enable them with --security-opt seccomp=unconfined --security-opt systempaths=unconfined.';
 }
 
 function kernelSwitch(path: string): string | undefined {
@@ -131,16 +131,16 @@ function kernelSwitch(path: string): string | undefined {
 }
 
 const MEND: Readonly<Record<Ability, string>> = {
-  network: 'See the namespaces.',
+  network: 'Fix network namespaces first.',
   drop: 'Load the kernel module nf_tables or ip_tables (as root: modprobe -a nf_tables ip_tables).',
   loss: 'Load the kernel module xt_statistic (as root: modprobe xt_statistic).',
   copies: 'Load the kernel module xt_TEE (as root: modprobe xt_TEE).',
   disconnect:
-    'Needs a kernel built with INET_DIAG_DESTROY; the link proxy can cut connections without it.',
+    'Use a kernel built with INET_DIAG_DESTROY. Without it, only the link proxy can reset connections.',
   rate: 'Load the kernel module sch_tbf (as root: modprobe sch_tbf).',
   htb: 'Load the kernel module sch_htb (as root: modprobe sch_htb).',
   netem:
-    'Load the kernel module sch_netem (as root: modprobe sch_netem), where the kernel has it. Without it the link proxy delays, and nothing reorders or corrupts packets.',
+    'Load the kernel module sch_netem if it is available (as root: modprobe sch_netem). Without it, the link proxy provides delays, but packets cannot be reordered or corrupted.',
 };
 
 function explained(privilege: Privilege, { iptables, abilities }: Measured): NetnsProbe {

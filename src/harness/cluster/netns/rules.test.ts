@@ -5,19 +5,19 @@ import { applyText, countersIn, isClean, rulesOf, undoText } from './rules.ts';
 const addressesOf = (node: string): readonly string[] => NETNS.addresses(node);
 
 describe('addresses', () => {
-  test('a node and its stand-in in the hub are told apart up to the largest cluster', () => {
+  test('keeps node and proxy addresses distinct up to the largest cluster', () => {
     expect(NETNS.addresses('n1')).toEqual(['10.219.7.101', '10.219.7.1']);
     expect(NETNS.addresses('n64')).toEqual(['10.219.7.164', '10.219.7.64']);
   });
 
-  test('what is no node has no address', () => {
+  test('rejects an invalid node name', () => {
     expect(() => NETNS.node('n0')).toThrow(RangeError);
     expect(() => NETNS.proxy('n65')).toThrow(RangeError);
   });
 });
 
-describe('rules of a fault', () => {
-  test('a cut drops at both ends, in the one direction', () => {
+describe('fault rules', () => {
+  test('drops one direction of a cut link at both ends', () => {
     const rules = rulesOf(7, [['n1', 'n2']], { type: 'cut' }, addressesOf);
     expect([...rules]).toEqual([
       [
@@ -31,7 +31,7 @@ describe('rules of a fault', () => {
     ]);
   });
 
-  test('loss strikes once, where the packet arrives', () => {
+  test('applies loss once, at the receiver', () => {
     const rules = rulesOf(7, [['n1', 'n2']], { type: 'lose', percent: 5, burst: 1 }, addressesOf);
     expect([...rules.keys()]).toEqual(['n2']);
     expect(rules.get('n2')?.[0]).toBe(
@@ -39,7 +39,7 @@ describe('rules of a fault', () => {
     );
   });
 
-  test('loss of everything is a plain drop at the receiver', () => {
+  test('turns 100 percent loss into a plain drop at the receiver', () => {
     const rules = rulesOf(7, [['n1', 'n2']], { type: 'lose', percent: 100, burst: 3 }, addressesOf);
     expect(rules.get('n2')?.[0]).toBe('-A HERMES-7-INPUT -s 10.219.7.101 -j DROP');
   });
@@ -48,14 +48,14 @@ describe('rules of a fault', () => {
     [10, 3, 30],
     [90, 4, 5],
     [99.9, 8, 9],
-  ])('%s percent in bursts of %s: that many in every %s', (percent, burst, cycle) => {
+  ])('loses %s percent in bursts of %s with one burst per %s packets', (percent, burst, cycle) => {
     const rules = rulesOf(1, [['n1', 'n2']], { type: 'lose', percent, burst }, addressesOf);
     const proxied = rules.get('n2')?.filter((line) => line.includes('-s 10.219.7.101 ')) ?? [];
     const every = proxied.map((line) => Number(/--every (\d+)/.exec(line)?.[1]));
     expect(every).toEqual(Array.from({ length: burst }, (_, r) => cycle - r));
   });
 
-  test('undoing names exactly the chains that applying made', () => {
+  test('removes exactly the chains that it created', () => {
     const made = [...applyText(12, []).matchAll(/^:(\S+)/gm)].map((match) => match[1]);
     const saved = [
       ...made.map((name) => `:${name} - [0:0]`),
@@ -75,12 +75,12 @@ describe('rules of a fault', () => {
     ]);
     expect(undoText(1, saved)).toBeUndefined();
     expect(applyText(12, [], saved)).not.toMatch(/^-I/m);
-    // The longest name that the kernel takes is 28 characters.
+    // The kernel limits chain names to 28 characters.
     expect(applyText(2 ** 31, []).match(/HERMES-\S+/)?.[0].length).toBeLessThanOrEqual(28);
   });
 });
 
-describe('what iptables-save counted', () => {
+describe('iptables-save output', () => {
   const saved = `*filter
 :INPUT ACCEPT [9:900]
 :HERMES-1-INPUT - [0:0]
@@ -91,13 +91,13 @@ describe('what iptables-save counted', () => {
 [5:300] -A HERMES-11-INPUT -s 10.219.7.101/32 -j DROP
 COMMIT
 `;
-  test('belongs to the fault of exactly that id', () => {
+  test('is counted only for the fault with exactly that id', () => {
     expect(countersIn(saved, 1)).toEqual({ packets: 7, bytes: 420 });
     expect(countersIn(saved, 11)).toEqual({ packets: 5, bytes: 300 });
     expect(countersIn(saved, 2)).toEqual({ packets: 0, bytes: 0 });
   });
 
-  test('shows whether a fault is still there', () => {
+  test('shows whether any fault is still installed', () => {
     expect(isClean(saved)).toBe(false);
     expect(isClean('*filter\n:INPUT ACCEPT [0:0]\nCOMMIT\n')).toBe(true);
   });

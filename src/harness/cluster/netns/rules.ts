@@ -1,9 +1,8 @@
 /**
- * Faults as iptables rules: text for `iptables-restore --noflush`, and what `iptables-save -c` counted.
+ * Translates faults into input for `iptables-restore --noflush`, and parses the counters of `iptables-save -c`.
  *
- * Each fault has two chains of its own in every namespace that it touches, named by its id. Applying
- * adds them, undoing removes exactly them; no other rule is ever touched, and nothing is flushed that
- * the fault did not make.
+ * Each fault has two chains, named after its id, in every namespace that it affects. Injecting adds them and healing
+ * removes them. No other rule or chain is ever modified or flushed.
  */
 import type { NodeName } from '../../../base/operation.ts';
 import { within } from '../../../base/within.ts';
@@ -11,9 +10,9 @@ import type { Link } from '../../nemesis/fault.ts';
 import type { PacketEffect } from '../../nemesis/link-effects.ts';
 
 /**
- * What happens to the packets of the links. All are dropped at the sender and at the receiver, a share (`lose`) where
- * they arrive: each by chance, or, with `burst` above 1, that many in a row in every 100·burst/percent packets. Of
- * packets that are sent twice the copy meets all other rules and queues too.
+ * The effect on a link's packets. `cut` drops all of them at both the sender and the receiver. `lose` drops a share at
+ * the receiver, either at random or, if `burst` exceeds 1, that many in a row out of every 100·burst/percent packets.
+ * With `duplicate`, the copy also passes all other rules and queues.
  */
 export type Treatment = Extract<PacketEffect, { readonly type: 'cut' | 'lose' | 'duplicate' }>;
 
@@ -21,7 +20,7 @@ const chain = (id: number, hook: Hook): string => `HERMES-${id}-${hook}`;
 const HOOKS = ['INPUT', 'OUTPUT'] as const;
 type Hook = (typeof HOOKS)[number];
 
-/** Nodes in whose namespaces a fault has rules, each with the lines of its two chains. */
+/** Returns the rules of a fault's two chains for each affected node. */
 export function rulesOf(
   id: number,
   links: readonly Link[],
@@ -41,7 +40,7 @@ export function rulesOf(
       for (const address of addressesOf(to)) add(from, 'OUTPUT', `-d ${address}`);
     if (treatment.type === 'duplicate')
       for (const address of addressesOf(to))
-        // `--socket-exists` leaves out the copy: it passes the same chain, has no socket, and must not be counted
+        // `--socket-exists` excludes the copy, which traverses the same chain but has no socket and must not be counted
         // again.
         add(from, 'OUTPUT', `-d ${address} -m owner --socket-exists`, `TEE --gateway ${address}`);
   }
@@ -49,8 +48,8 @@ export function rulesOf(
 }
 
 /**
- * Conditions of the rules. A burst takes several `nth` rules in a row, each of which sees only the packets that those
- * before it let pass: so each rule drops the packet after the one that the rule before it dropped.
+ * Returns the match conditions of the rules. A burst uses a series of `nth` rules. Each sees only the packets that the
+ * previous rules passed, so it drops the packet right after the previous rule's.
  */
 function conditions(treatment: Treatment): string[] {
   if (treatment.type === 'cut' || treatment.percent >= 100) return [''];
@@ -66,8 +65,8 @@ function conditions(treatment: Treatment): string[] {
 }
 
 /**
- * Input of `iptables-restore --noflush` that puts the chains of a fault in one namespace.
- * @param saved what `iptables-save` says is there; a jump that is there is not made again
+ * Returns the input for `iptables-restore --noflush` that installs a fault's chains in one namespace.
+ * @param saved The output of `iptables-save`. Jumps that already exist are not added again.
  */
 export function applyText(id: number, rules: readonly string[], saved = ''): string {
   const made = HOOKS.map((hook) => `:${chain(id, hook)} - [0:0]`);
@@ -78,8 +77,8 @@ export function applyText(id: number, rules: readonly string[], saved = ''): str
 }
 
 /**
- * Input of `iptables-restore --noflush` that removes the rules of a fault which `iptables-save` shows, and nothing
- * else. Undefined: it shows none, as in a container that was started again.
+ * Returns the input for `iptables-restore --noflush` that removes a fault's rules. Returns undefined if `iptables-save`
+ * shows none, as in a restarted container.
  */
 export function undoText(id: number, saved: string): string | undefined {
   const lines = HOOKS.flatMap((hook) => {
@@ -97,7 +96,7 @@ function jumpsIn(saved: string, id: number, hook: Hook): number {
   return saved.match(jump)?.length ?? 0;
 }
 
-/** Packets and bytes that the rules of a fault struck, from the output of `iptables-save -c`. */
+/** Parses the packets and bytes that a fault's rules matched from the output of `iptables-save -c`. */
 export function countersIn(saved: string, id: number): { packets: number; bytes: number } {
   const names = new Set(HOOKS.map((hook) => chain(id, hook)));
   const total = { packets: 0, bytes: 0 };
@@ -110,7 +109,7 @@ export function countersIn(saved: string, id: number): { packets: number; bytes:
   return total;
 }
 
-/** True if no chain of any fault is there, from the output of `iptables-save`. */
+/** Returns whether the output of `iptables-save` contains no fault chains. */
 export function isClean(saved: string): boolean {
   return !/^:HERMES-/m.test(saved) && !/-j HERMES-/.test(saved);
 }

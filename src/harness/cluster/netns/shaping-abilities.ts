@@ -1,6 +1,6 @@
 /**
- * Tries which link faults a kernel can do to packets and connections. Packets are those of the loopback interface of
- * one node, which no traffic of the cluster passes. Everything is removed again.
+ * Probes which link faults the kernel supports. The probes use one node's loopback interface, which carries no cluster
+ * traffic, and clean up after themselves.
  */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
@@ -11,24 +11,21 @@ import { disciplineOf } from './shaping.ts';
 import type { Site } from './site.ts';
 import { tool } from './tool.ts';
 
-/** How long a killed connection may take to end, in ms. */
+/** How long a reset connection may take to close. */
 const KILLED_MS = 500;
 
-/**
- * True: packets of a single link can be delayed, reordered, corrupted and repeated, by netem behind the classes of
- * htb.
- */
+/** Probes netem under an htb class, which delays, reorders, corrupts and duplicates the packets of a single link. */
 export function tryNetem(site: Site, node: NodeName): Promise<true | string> {
   const delay = disciplineOf({ type: 'delay', delayMs: 1, jitterMs: 0, distribution: 'uniform' });
   return tryBehindClasses(site, node, delay, 'sch_netem');
 }
 
-/** True: the rate of a single link can be limited, by tbf behind the classes of htb. */
+/** Probes tbf under an htb class, which limits the rate of a single link. */
 export function tryRate(site: Site, node: NodeName): Promise<true | string> {
   return tryBehindClasses(site, node, disciplineOf({ type: 'rate', kbit: 1000 }), 'sch_tbf');
 }
 
-/** True: packets can be sent twice by an iptables rule. */
+/** Probes packet duplication with an iptables rule. */
 export async function tryCopies(
   site: Site,
   iptables: IptablesName,
@@ -43,7 +40,7 @@ export async function tryCopies(
   });
 }
 
-/** Kills a TCP connection of this process with itself. Throws an error with the text `stays` if it stays open. */
+/** Resets a TCP connection from this process to itself. Throws an error with the message `failure` if it stays open. */
 export async function tryDisconnect(host: string, stays: string): Promise<void> {
   const server = createServer((socket) => socket.on('error', () => {}));
   server.listen(0, host);
@@ -81,25 +78,26 @@ function tryBehindClasses(
       const kind = what.split(' ')[0] as string;
       expectIn(await site.run(node, ['tc', 'qdisc', 'show', 'dev', 'lo']), kind);
     } finally {
-      // Not there if the first line failed.
+      // The qdisc does not exist if the first command failed.
       await site.run(node, ['tc', 'qdisc', 'del', 'dev', 'lo', 'root']).catch(() => {});
     }
   });
 }
 
-/** Needed because at a node without a network every command succeeds and prints nothing. */
+/** This check is needed because, on a node without a network, every command succeeds and prints nothing. */
 function expectIn(said: string, what: string): void {
-  if (!said.includes(what)) throw new Error(`the node has no network now on which to try ${what}`);
+  if (!said.includes(what))
+    throw new Error(`cannot probe ${what} because the node currently has no network`);
 }
 
-/** True: a later try may give another answer. Only a missing kernel module is final. */
+/** Returns whether a failure may go away on retry. Only a missing kernel module is permanent. */
 export function isPassing(answer: true | string): boolean {
   return answer !== true && !answer.startsWith(NO_SUCH);
 }
 
 const NO_SUCH = 'the kernel has no ';
 
-/** How tc and iptables report a missing kernel module: they do not know the kind or match. */
+/** Matches the errors with which tc and iptables report a missing kernel module. */
 const NO_MODULE =
   /kind is unknown|No chain\/target\/match|Extension .* is not supported|missing kernel module/i;
 
@@ -108,7 +106,7 @@ async function tryWith(module: string, work: () => Promise<void>): Promise<true 
   return said !== true && NO_MODULE.test(said) ? `${NO_SUCH}${module}` : said;
 }
 
-/** True: it works; else the error. */
+/** Runs `work` and returns true, or the error message if it throws. */
 export async function attempt(work: () => Promise<unknown>): Promise<true | string> {
   try {
     await work();

@@ -1,16 +1,19 @@
-/** A program at a node of the shaping lab: sends numbered datagrams, and takes down which came when. Test only. */
+/**
+ * A test process that runs on each node of the shaping lab. It sends numbered datagrams and records when each one
+ * arrives.
+ */
 import { createSocket, type Socket } from 'node:dgram';
 
 const PORT = 7002;
 
-/** So many datagrams of so many bytes to each address, with a pause after each round. */
+/** The number and size of the datagrams to send to each address, and the pause after each round. */
 export interface Burst {
   readonly count: number;
   readonly gapMs: number;
   readonly bytes: number;
 }
 
-/** A datagram that came: its number, how long it took, and whether it came as it was sent. */
+/** A received datagram: its number, its latency and whether it arrived intact. */
 export interface Arrival {
   readonly number: number;
   readonly ms: number;
@@ -29,7 +32,7 @@ export type Order =
 const HEAD_BYTES = 12;
 const FILLER = 0xa5;
 
-/** Microseconds of the clock that all processes of a machine share. */
+/** Returns the time in microseconds on the monotonic clock that all processes share. */
 const nowUs = (): bigint => process.hrtime.bigint() / 1000n;
 
 export class Listener {
@@ -55,7 +58,7 @@ export class Listener {
     return this.#arrivals.length;
   }
 
-  /** What came since it was last asked. */
+  /** Returns the datagrams received since the last call. */
   take(): Arrival[] {
     const taken = this.#arrivals;
     this.#arrivals = [];

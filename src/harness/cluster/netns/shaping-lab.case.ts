@@ -1,9 +1,9 @@
 /**
- * Process 1 of a network of three nodes on which every shaping of a link is put on, measured with
- * datagrams, and taken off again; prints what was measured as one line of JSON. Test only.
+ * The init process of a three-node test network. It applies each kind of link shaping, measures it with datagrams,
+ * removes it, and prints the results as one JSON line.
  *
- * Datagrams go from n1 to n2 (whose link is disturbed), to n2's stand-in in the hub (the same link, through
- * the proxy) and to n3 (which must notice nothing). All processes read one monotonic clock.
+ * Datagrams go from n1 to n2 (the shaped link), to n2's proxy address (the same link through the hub) and to n3 (which
+ * must be unaffected). All processes share one monotonic clock.
  */
 import { fork, type ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -15,16 +15,16 @@ import { NetnsNetwork } from './netns-network.ts';
 import type { NodePackets } from './node-packets.ts';
 import { tool } from './tool.ts';
 
-/** What came of a burst of datagrams at one receiver. */
+/** The result of a burst at one receiver. */
 export interface Heard {
   readonly sent: number;
-  /** Each datagram that came, in the order of arrival: its number and how long it took. */
+  /** The received datagrams, in order of arrival. */
   readonly arrivals: readonly Arrival[];
 }
 export type Target = 'n2' | 'hub' | 'n3';
 export type Heards = Readonly<Record<Target, Heard>>;
 
-/** One measurement: with the fault on, and what it counted when it was undone. */
+/** The results while a fault was active, and its counters when it was healed. */
 export interface Measured {
   readonly heard: Heards;
   readonly counters: Readonly<Record<string, number>>;
@@ -32,21 +32,21 @@ export interface Measured {
 
 export interface LabReport {
   readonly can: Readonly<Record<LinkShape, true | string>>;
-  /** Before anything was on. */
+  /** The baseline without faults. */
   readonly before: Heards;
   readonly measured: Readonly<Record<string, Measured>>;
-  /** Two delays at once, then the first one undone while datagrams are under way. */
+  /** The results with two delays, while the first is healed with datagrams in flight, and afterwards. */
   readonly together?: { readonly both: Heards; readonly during: Heards; readonly second: Heards };
-  /** A fault that cannot be put on beside another: what was said, and the other one afterwards. */
+  /** The error for a fault that conflicts with another, and the other fault's results afterwards. */
   readonly refused?: { readonly said: string; readonly other: Heards };
   readonly after: Heards;
-  /** `tc qdisc show` at n1 when all is undone, and the rules that iptables then has. */
+  /** The qdiscs and iptables rules that remain on n1 after everything is healed. */
   readonly left: { readonly queues: string; readonly rules: string };
 }
 
 const NODES = ['n1', 'n2', 'n3'];
 
-/** Every shaping that is measured, by name. */
+/** The shapings to measure, by name. */
 export const SHAPINGS: Readonly<Record<string, LinkShaping>> = {
   delay: { type: 'delay', delayMs: 80, jitterMs: 0, distribution: 'uniform' },
   uniform: { type: 'delay', delayMs: 80, jitterMs: 80, distribution: 'uniform' },
@@ -59,9 +59,9 @@ export const SHAPINGS: Readonly<Record<string, LinkShaping>> = {
 };
 
 const SMALL: Burst = { count: 80, gapMs: 2, bytes: 100 };
-/** 160 kbit at once to n2 alone: two seconds at 80 kbit/s, less what a bucket lets through. */
+/** A burst of 160 kbit to n2 only. It takes two seconds at 80 kbit/s, less the bucket's initial burst. */
 const BIG: Burst = { count: 20, gapMs: 0, bytes: 1000 };
-/** Long enough for tc to be called meanwhile. */
+/** This burst lasts long enough to run tc while it is in flight. */
 const LONG: Burst = { count: 150, gapMs: 10, bytes: 100 };
 
 class Lab {
@@ -82,7 +82,7 @@ class Lab {
     this.#hub = hub;
   }
 
-  /** Sends a burst to every target, or to n2 alone, and waits until nothing more comes. */
+  /** Sends a burst to every target, or only to n2, and waits until no more datagrams arrive. */
   async hear(burst: Burst, meanwhile: () => Promise<unknown> = async () => {}): Promise<Heards> {
     const targets = burst === BIG ? ['n2'] : ['n2', 'hub', 'n3'];
     const addresses = targets.map((target) =>
@@ -99,7 +99,7 @@ class Lab {
     return { n2: heard(n2), n3: heard(n3), hub: heard(this.#hub.take()) };
   }
 
-  /** Until no receiver heard anything more for a while. */
+  /** Waits until no receiver has received anything for a while. */
   async #quiet(): Promise<void> {
     let last = -1;
     for (;;) {
@@ -114,7 +114,7 @@ class Lab {
     }
   }
 
-  /** Puts a shaping on n1 → n2, sends, takes it off. */
+  /** Applies a shaping to n1 → n2, sends a burst and removes the shaping. */
   async measure(id: number, shaping: LinkShaping): Promise<Measured> {
     await this.packets.apply(id, [['n1', 'n2']], shaping);
     const heard = await this.hear(shaping.type === 'rate' ? BIG : SMALL);
@@ -122,7 +122,7 @@ class Lab {
   }
 }
 
-/** Longer than any delay that is asked for. */
+/** This exceeds every configured delay. */
 const QUIET_MS = 350;
 
 async function lab(names: readonly string[]): Promise<LabReport> {
@@ -133,7 +133,7 @@ async function lab(names: readonly string[]): Promise<LabReport> {
   const hub = await Listener.open(NETNS.proxy('n2'));
   const receivers = { n2: n2 as ChildProcess, n3: n3 as ChildProcess };
   const it = new Lab(packets, n1 as ChildProcess, receivers, hub);
-  // The first datagrams wait for addresses to be looked up.
+  // The first datagrams are delayed by ARP resolution.
   await it.hear({ count: 3, gapMs: 20, bytes: 100 });
   const before = await it.hear(SMALL);
   const measured: Record<string, Measured> = {};
@@ -178,7 +178,7 @@ async function together(it: Lab): Promise<NonNullable<LabReport['together']>> {
   return { both, during, second };
 }
 
-/** Kernels since 2025 take no netem that duplicates beside another netem at the same node. */
+/** Since 2025, kernels reject a duplicating netem next to another netem on the same node. */
 async function refused(it: Lab): Promise<NonNullable<LabReport['refused']>> {
   const { packets } = it;
   await packets.apply(103, [['n1', 'n2']], SHAPINGS['delay'] as LinkShaping);

@@ -1,29 +1,28 @@
 /**
- * Link faults as lines for `tc -batch`, and what `tc -s` counted. Pure.
+ * Pure functions that translate link faults into `tc -batch` commands and parse the counters of `tc -s`.
  *
- * At the node that sends, the root discipline is an htb, which packets of undisturbed links pass untouched. A u32
- * filter sorts packets of a disturbed link into a class by their destination. Under this class every fault has a
- * discipline of its own, one behind the other: a tbf for a rate, a netem for anything else.
+ * On the sending node, the root qdisc is an htb that passes unaffected links untouched. A u32 filter classifies the
+ * packets of an affected link by destination. Under that class, each fault has its own qdisc in a chain: a tbf for a
+ * rate limit and a netem for everything else.
  */
 import type { LinkShaping } from '../testbed/network.ts';
 
-/** Numbers of tc are hexadecimal. */
+/** tc writes handles and class ids in hexadecimal. */
 const hex = (n: number): string => n.toString(16);
 
-/** The interface of a node that leads to its peers. */
+/** The interface that connects a node to its peers. */
 export const DEVICE = 'eth0';
 export const ROOT = '1:';
 export const classId = (minor: number): string => `${ROOT}${hex(minor)}`;
 export const handle = (major: number): string => `${hex(major)}:`;
 
-/** Faster than any link, so that the classes themselves limit nothing. */
+/** This is faster than any link, so the classes themselves impose no limit. */
 const UNLIMITED_KBIT = 10_000_000;
 const UNLIMITED = `rate ${UNLIMITED_KBIT}kbit ceil ${UNLIMITED_KBIT}kbit quantum 60000`;
-/** How many packets a netem may hold before it drops some: about a second of what a busy replica sends. */
+/** The number of packets that a netem queues before dropping, which is about one second of a busy replica's traffic. */
 const NETEM_LIMIT = 20_000;
 /**
- * Least bytes that a tbf sends at once, and that it holds. Fast ones send 20 ms of their rate at once, and hold half
- * a second of it.
+ * The minimum burst and queue size of a tbf. At higher rates, the burst is 20 ms and the queue is 500 ms of traffic.
  */
 const MIN_BURST_BYTES = 3_200;
 const MIN_HELD_BYTES = 16 * 1024;
@@ -40,28 +39,28 @@ export function removeClassLine(minor: number): string {
   return `class del dev ${DEVICE} classid ${classId(minor)}`;
 }
 
-/** A fault's own discipline: behind the class, or behind that of another fault. */
+/** Returns the command that adds a fault's qdisc under a class or under another fault's qdisc. */
 export function queueLine(parent: string, major: number, shaping: LinkShaping): string {
   const what = disciplineOf(shaping);
   return `qdisc add dev ${DEVICE} parent ${parent} handle ${handle(major)} ${what}`;
 }
 
-/** Lets a rate's discipline send at once what it holds: its fault is over. */
+/** Returns the command that lifts a rate limit, so that its queue drains immediately. */
 export function openLine(parent: string, its: string): string {
   return `qdisc change dev ${DEVICE} parent ${parent} handle ${its} ${tokenBucket(UNLIMITED_KBIT)}`;
 }
 
-/** The filter that sends what goes to this address into a class. The lowest `priority` wins. */
+/** Returns the command that classifies packets for this address. The lowest `priority` wins. */
 export function filterLine(priority: number, address: string, minor: number): string {
   return `filter add dev ${DEVICE} parent ${ROOT} protocol ip prio ${priority} u32 match ip dst ${address}/32 flowid ${classId(minor)}`;
 }
 
-/** Removes all filters of one priority. */
+/** Returns the command that removes all filters of one priority. */
 export function removeFilterLine(priority: number): string {
   return `filter del dev ${DEVICE} parent ${ROOT} protocol ip prio ${priority}`;
 }
 
-/** The discipline that does what is asked for, and nothing else. */
+/** Returns the tc arguments of the qdisc that implements a shaping. */
 export function disciplineOf(shaping: LinkShaping): string {
   if (shaping.type === 'rate') return tokenBucket(shaping.kbit);
   return `netem limit ${NETEM_LIMIT} ${netem(shaping)}`;
@@ -79,7 +78,7 @@ function netem(shaping: Exclude<LinkShaping, { type: 'rate' }>): string {
     case 'delay':
       return `delay ${delay(shaping)}`;
     case 'reorder':
-      // `reorder` is the share that goes at once, past the packets that are held.
+      // netem's `reorder` is the share of packets that are sent immediately, overtaking the delayed ones.
       return `delay ${micros(shaping.delayMs)} reorder ${percent(100 - shaping.percent)}`;
     case 'duplicate':
       return `duplicate ${percent(shaping.percent)}`;
@@ -88,7 +87,7 @@ function netem(shaping: Exclude<LinkShaping, { type: 'rate' }>): string {
   }
 }
 
-/** netem spreads delays evenly to both sides of its value, but here `uniform` means up to `jitterMs` more. */
+/** netem applies jitter on both sides of the delay, whereas `uniform` here means up to `jitterMs` more. */
 function delay({ delayMs, jitterMs, distribution }: LinkShaping & { type: 'delay' }): string {
   if (jitterMs === 0) return micros(delayMs);
   if (distribution === 'uniform')
@@ -99,20 +98,20 @@ function delay({ delayMs, jitterMs, distribution }: LinkShaping & { type: 'delay
 const micros = (ms: number): string => `${Math.round(ms * 1000)}us`;
 const percent = (share: number): string => `${Number(share.toFixed(4))}%`;
 
-/** What one discipline did. */
+/** The statistics of one qdisc. */
 export interface QueueCount {
   readonly handle: string;
-  /** Packets that were sent on or still wait. */
+  /** The packets that were sent or are still queued. */
   readonly packets: number;
   readonly waiting: number;
   readonly dropped: number;
-  /** netem: packets that were sent past those that wait. */
+  /** For netem, the packets that overtook queued ones. */
   readonly requeued: number;
-  /** tbf: how often the next packet had to wait. */
+  /** For tbf, how often a packet had to wait. */
   readonly throttled: number;
 }
 
-/** Reads `tc -s -j qdisc show`. Disciplines without a handle of their own are left out. */
+/** Parses the output of `tc -s -j qdisc show`, ignoring qdiscs without a handle. */
 export function queueCounts(json: string): QueueCount[] {
   const said = json.trim() === '' ? [] : (JSON.parse(json) as Partial<TcQdisc>[]);
   return said
@@ -127,7 +126,7 @@ export function queueCounts(json: string): QueueCount[] {
     }));
 }
 
-/** The part of tc's JSON that is read. */
+/** The fields of tc's JSON output that are used. */
 type TcQdisc = { readonly handle: string } & Readonly<
   Record<'packets' | 'drops' | 'overlimits' | 'requeues' | 'qlen', number>
 >;

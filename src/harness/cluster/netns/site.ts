@@ -1,6 +1,6 @@
 /**
- * How packet faults reach a node: how to run a program in its network, and which addresses its packets have.
- * Namespaces have the one below; runtimes with another way to a node have their own.
+ * Gives packet faults access to nodes: it runs commands in a node's network and provides the node's addresses. The
+ * netns runtime uses `NETNS_SITE`, and other runtimes have their own implementations.
  */
 import type { NodeName } from '../../../base/operation.ts';
 import { NETNS } from './addresses.ts';
@@ -9,15 +9,15 @@ import { tool } from './tool.ts';
 
 export interface Site {
   /**
-   * Runs a program with the network of `node` and the right to change it, and returns its stdout.
-   * Throws on any end but exit 0, with what was said on stderr in the message.
+   * Runs a command with NET_ADMIN in the node's network and returns its stdout. On failure, throws an error that
+   * includes stderr.
    */
   run(node: NodeName, argv: readonly string[], input?: string): Promise<string>;
-  /** IPv4 addresses under which its peers see a node: as source and as destination of its packets. */
+  /** Returns the IPv4 addresses that represent a node to its peers, as both source and destination. */
   addresses(node: NodeName): readonly string[];
 }
 
-/** The network that `layNetwork` laid, seen from its hub. */
+/** The site of a netns network, as seen from its hub. */
 export const NETNS_SITE: Site = {
   run: (node, argv, input = '') => tool([...insideNode(node), ...argv], { input }),
   addresses: (node) => NETNS.addresses(node),

@@ -1,24 +1,24 @@
-/** Runs the system's own network programs. Errors say which command failed, and what it printed. */
+/** Runs system tools such as `ip` and `iptables`. Errors include the command and its stderr. */
 import { accessSync, constants, statSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { type RunOptions, runProgram } from '../run-program.ts';
 
-/** Where network programs lie; an ordinary user's PATH on Debian has no `sbin`. */
+/** Network tools live in these directories, which are not in an ordinary user's PATH on Debian. */
 const SBIN = ['/usr/local/sbin', '/usr/sbin', '/sbin'];
 
-/** The environment's PATH with the `sbin` folders behind it. */
+/** Returns PATH with the `sbin` directories appended. */
 export function toolPath(): string {
   const path = (process.env['PATH'] ?? '/usr/local/bin:/usr/bin:/bin').split(delimiter);
   return [...path, ...SBIN.filter((folder) => !path.includes(folder))].join(delimiter);
 }
 
-/** Full path of a program; undefined: there is none of that name. `first`: folders that come before those of PATH. */
+/** Returns the full path of a program, if it exists. The directories in `first` are searched before PATH. */
 export function findTool(name: string, first: readonly string[] = []): string | undefined {
   const folders = [...first, ...toolPath().split(delimiter)];
   return folders.map((folder) => join(folder, name)).find(isTool);
 }
 
-/** True: it can be run, or is a library that programs can load. */
+/** Returns whether the file is an executable or a readable shared library. */
 export function isTool(file: string): boolean {
   try {
     accessSync(file, file.endsWith('.so') ? constants.R_OK : constants.X_OK);
@@ -28,25 +28,25 @@ export function isTool(file: string): boolean {
   }
 }
 
-/** A command that failed: which one, how, and what it printed on stderr. */
+/** Thrown when a command fails. The message includes the command, its exit status and its stderr. */
 export class ToolFailed extends Error {
-  override name = 'ToolFailed';
+  override name = 'ToolError';
   constructor(command: readonly string[], how: string, stderr: string) {
     const said = stderr.trim().split('\n').slice(-3).join('; ');
     super(`${command.join(' ')}: ${how}${said === '' ? '' : `: ${said}`}`);
   }
 }
 
-/** `timeoutMs`: 10 s if absent. */
+/** The options of `runTool`. The default timeout is 10 s. */
 export type ToolOptions = Pick<RunOptions, 'input' | 'timeoutMs' | 'descriptors'>;
 
-/** Runs a program and returns its stdout. Throws `ToolFailed` on any end but exit 0. */
+/** Runs a command and returns its stdout. Throws `ToolError` unless it exits with 0. */
 export async function tool(command: readonly string[], options: ToolOptions = {}): Promise<string> {
   const env = { ...process.env, PATH: toolPath(), LC_ALL: 'C' };
   const timeoutMs = options.timeoutMs ?? 10_000;
   const ended = await runProgram(command, { ...options, timeoutMs, env });
   const { stdout, stderr, code, signal, error } = ended;
   if (code === 0) return stdout;
-  const how = signal === null ? `exit ${code}` : `ended by ${signal}`;
+  const how = signal === null ? `exit ${code}` : `killed by ${signal}`;
   throw new ToolFailed(command, error?.message ?? how, stderr);
 }

@@ -1,21 +1,20 @@
 /**
- * Namespaces for a whole cluster, owned by one process: `unshare` starts a program as process 1 of
- * namespaces of its own (network, processes, mounts; without root also users). When that program or
- * `unshare` ends, even by SIGKILL, the kernel ends every process inside and takes the network down
- * with them: nothing can be left behind.
+ * Creates the namespaces of a whole cluster. `unshare` starts a program as PID 1 of new network, PID and mount
+ * namespaces, plus a user namespace if it is not root. When that program or `unshare` exits, even by SIGKILL, the
+ * kernel kills every process inside and destroys the network, so nothing can leak.
  */
 import { closeSync, existsSync, mkdirSync, openSync, realpathSync } from 'node:fs';
 import { tool } from './tool.ts';
 
-/** Who makes the namespaces: root, or an ordinary user inside a user namespace of its own. */
+/** How namespaces are created: as root, or by an ordinary user inside a user namespace. */
 export type Privilege = 'root' | 'user-namespace';
 
-/** What this process would use: root where it is root. */
+/** Returns the privilege that applies to this process. */
 export function ownPrivilege(): Privilege {
   return process.getuid?.() === 0 ? 'root' : 'user-namespace';
 }
 
-/** The command line that runs `command` as process 1 of fresh namespaces. */
+/** Returns the command line that runs `command` as PID 1 of fresh namespaces. */
 export function unshareCommand(privilege: Privilege, command: readonly string[]): string[] {
   const flags = privilege === 'root' ? '-nmpf' : '-Urnmpf';
   const rest = ['--mount-proc', '--propagation', 'private', '--kill-child=SIGKILL'];
@@ -23,9 +22,9 @@ export function unshareCommand(privilege: Privilege, command: readonly string[])
 }
 
 /**
- * Inside fresh namespaces: gives `ip netns` and the iptables lock a `/run` of their own, since the
- * machine's belongs to root. `keep` names folders that must stay reachable by their path, if they
- * lie under `/run` (state, logs); those that do not exist are left out. Throws `ToolFailed`.
+ * Mounts a private `/run` inside fresh namespaces for `ip netns` and the iptables lock, because the machine's `/run`
+ * belongs to root. Existing directories in `keep` that are under `/run` are bind-mounted back at the same path. Throws
+ * `ToolError`.
  */
 export async function prepareMounts(keep: readonly string[]): Promise<void> {
   const there = keep.filter((path) => existsSync(path)).map((path) => realpathSync(path));
@@ -37,7 +36,7 @@ export async function prepareMounts(keep: readonly string[]): Promise<void> {
     mkdirSync('/run/lock');
     for (const [at, path] of kept.entries()) {
       mkdirSync(path, { recursive: true });
-      // The folder that was there before is reached by its open descriptor.
+      // The original directory is now hidden, so it is reached through its open descriptor.
       const descriptors = [open[at] as number];
       await tool(['mount', '-c', '--rbind', '/proc/self/fd/3', path], { descriptors });
     }

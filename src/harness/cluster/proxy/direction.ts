@@ -1,9 +1,8 @@
 /**
- * One direction of one proxied connection: bytes in at one socket, out at the other, with the effects of the link on
- * the way.
+ * Forwards one direction of a proxied connection and applies the link's active effects.
  *
- * Without effects whole chunks pass untouched. Only the boundaries of frames are followed, so that an effect may
- * begin at any byte. Bytes that are held back are lost if the connection ends.
+ * Without effects, chunks pass through untouched. Frame boundaries are still tracked, so that an effect can start at
+ * any byte. Buffered bytes are lost if the connection closes.
  */
 import type { Socket } from 'node:net';
 import { performance } from 'node:perf_hooks';
@@ -12,13 +11,16 @@ import { drawDelayMs } from '../../nemesis/distribution.ts';
 import { type ActiveEffect, count } from '../../nemesis/link-effects.ts';
 import { FrameCutter } from './frame-cutter.ts';
 
-/** Held bytes above which the sender is no longer read, and below which it is again. */
+/** The high and low watermarks of buffered bytes, at which reading from the sender pauses and resumes. */
 const HELD_HIGH = 8 * 1024 * 1024;
 const HELD_LOW = HELD_HIGH / 2;
 
 interface Queued {
   readonly bytes: Buffer;
-  /** A whole frame, which a partition may take; a part of one must arrive, or the stream is garbage. */
+  /**
+   * Whether this is a complete frame, which a partition may drop. A partial frame must be delivered, or the stream
+   * would be corrupted.
+   */
   readonly whole: boolean;
   readonly dueMs: number;
 }
@@ -26,19 +28,19 @@ interface Queued {
 export class Direction {
   readonly #in: Socket;
   readonly #out: Socket;
-  /** The effects on this link now: one list, shared with all its connections. */
+  /** The link's active effects. The list is shared by all of the link's connections. */
   readonly #effects: readonly ActiveEffect[];
   readonly #format: FrameFormat | undefined;
   readonly #cutter: FrameCutter | undefined;
-  /** Frames of slow links, in order. */
+  /** The frames that are held by a delay or rate limit, in order. */
   readonly #queue: Queued[] = [];
   #queueTimer: NodeJS.Timeout | undefined;
   #heldBytes = 0;
   #freeAtMs = 0;
-  /** Single frames that wait, each with its timer. */
+  /** The timers of individually delayed frames. */
   readonly #waiting = new Set<NodeJS.Timeout>();
   #choked = false;
-  /** Bytes without frames that came while the link was cut: TCP would deliver them after it. */
+  /** The unframed bytes that arrived while the link was cut. TCP would deliver them after it heals. */
   #stalled: Buffer[] | undefined;
 
   constructor(
@@ -60,7 +62,7 @@ export class Direction {
     this.refresh();
   }
 
-  /** Call when the list of effects has changed. On links without frames, a cut holds all bytes back. */
+  /** Must be called when the effects change. On a link without framing, a cut buffers all bytes. */
   refresh(): void {
     const stalls = this.#format === undefined && this.#cut() !== undefined;
     if (stalls) this.#stalled ??= [];
@@ -81,7 +83,7 @@ export class Direction {
     }
   }
 
-  /** Call when the connection is gone: forgets everything that is held. */
+  /** Discards all buffered data after the connection has closed. */
   close(): void {
     clearTimeout(this.#queueTimer);
     for (const timer of this.#waiting) clearTimeout(timer);
@@ -108,14 +110,14 @@ export class Direction {
     this.#out.uncork();
   }
 
-  /** True: there are no effects, and no bytes are held back that could later be sent into the middle of a frame. */
+  /** Returns whether there are no effects and no buffered bytes that could later be sent in the middle of a frame. */
   #idle(): boolean {
     return this.#effects.length === 0 && this.#queue.length === 0 && this.#waiting.size === 0;
   }
 
   /**
-   * Bytes that are no whole frame. They keep their place in the stream. A partition takes them only if the stream no
-   * longer has frames (`garbage`).
+   * Handles bytes that are not a complete frame. They keep their position in the stream. A partition drops them only if
+   * the stream has lost its framing (`garbage`).
    */
   readonly #rest = (bytes: Buffer): void => {
     if (this.#cutter?.garbage === true && this.#swallowed(undefined)) return;
@@ -147,7 +149,7 @@ export class Direction {
     this.#slow(frame, true);
   };
 
-  /** True: a partition took it. */
+  /** Returns whether a partition drops the frame, and counts it if so. */
   #swallowed(frame: Buffer | undefined): boolean {
     for (const active of this.#effects) {
       const { kind } = active.effect;
@@ -161,7 +163,7 @@ export class Direction {
     return false;
   }
 
-  /** Sends bytes in order, after the delay and at the rate of the link. */
+  /** Sends bytes in order, subject to the link's delay and rate limit. */
   #slow(bytes: Buffer, whole: boolean): void {
     const now = performance.now();
     let due = now;
@@ -225,7 +227,7 @@ export class Direction {
     this.#flow();
   }
 
-  /** Reads on unless the other side is slow or too much is held. */
+  /** Pauses reading while the receiver is slow or too much is buffered, and resumes it otherwise. */
   #flow(): void {
     const high = this.#in.isPaused() ? HELD_LOW : HELD_HIGH;
     const stop = this.#choked || this.#heldBytes > high;

@@ -1,10 +1,10 @@
-/** Joins a connection to the first of several destinations that accepts it. Bytes pass untouched. */
+/** Forwards a connection unchanged to the first of several destinations that accepts it. */
 import { connect, type NetConnectOpts, type Socket } from 'node:net';
 
-/** An address, or a function that connects. */
+/** An address, or a function that opens the connection. */
 type Destination = NetConnectOpts | (() => Socket);
 
-/** Ends `near` if no destination accepts. */
+/** Closes `incoming` if no destination accepts the connection. */
 export function forward(near: Socket, destinations: readonly Destination[]): void {
   near.on('error', () => near.destroy());
   near.pause();

@@ -11,14 +11,14 @@ function frame(payload: Uint8Array): Buffer {
   return bytes;
 }
 
-/** Payloads, where the stream is cut into chunks, and for each chunk whether frames are cut out. */
+/** Generates payloads, chunk boundaries and, for each chunk, whether frames are extracted from it. */
 const streams = fc.record({
   payloads: fc.array(fc.uint8Array({ maxLength: 40 }), { minLength: 1, maxLength: 30 }),
   sizes: fc.array(fc.integer({ min: 1, max: 60 }), { minLength: 1, maxLength: 60 }),
   modes: fc.array(fc.boolean(), { minLength: 1, maxLength: 20 }),
 });
 
-test('whatever the chunks and however often the mode changes, every byte passes once, in order', () => {
+test('passes every byte once and in order for any chunking and mode changes', () => {
   fc.assert(
     fc.property(streams, ({ payloads, sizes, modes }) => {
       const frames = payloads.map(frame);
@@ -50,7 +50,7 @@ test('whatever the chunks and however often the mode changes, every byte passes 
       if (rest !== undefined) out.push(rest);
       expect(Buffer.concat(out).equals(sent)).toBe(true);
       expect(cutter.garbage).toBe(false);
-      // What was handed out as a frame is one, and their order is that of the stream.
+      // Everything emitted as a frame must be a real frame, in stream order.
       const all = frames.map((each) => each.toString('hex'));
       let from = 0;
       for (const one of whole) {
@@ -62,7 +62,7 @@ test('whatever the chunks and however often the mode changes, every byte passes 
   );
 });
 
-test('in one mode throughout, all frames are cut out', () => {
+test('extracts every frame if the mode never changes', () => {
   const frames = ['', 'a', 'x'.repeat(300), 'b'].map((text) => frame(Buffer.from(text)));
   const sent = Buffer.concat(frames);
   for (let size = 1; size <= sent.length; size++) {
@@ -78,7 +78,7 @@ test('in one mode throughout, all frames are cut out', () => {
   }
 });
 
-test('bytes that are no frame make the stream opaque, from there on', () => {
+test('treats the rest of the stream as opaque after a malformed frame', () => {
   const cutter = new FrameCutter(FRAME_FORMAT);
   const rest: Buffer[] = [];
   const whole: Buffer[] = [];

@@ -1,24 +1,24 @@
 /**
- * Finds the frames in one direction of a connection.
+ * Finds the frame boundaries in one direction of a connection.
  *
- * Two modes over the same stream: `track` follows the boundaries of bytes that were forwarded as
- * they came, `cut` hands out whole frames and holds back what is incomplete. One may change to the
- * other at any byte: a frame whose head was forwarded is forwarded to its end first.
+ * It has two modes. `track` follows the boundaries of bytes that are forwarded immediately, and `cut` emits complete
+ * frames and buffers incomplete ones. The mode may change at any byte. A frame whose start was already forwarded is
+ * first forwarded to its end.
  */
 import type { FrameFormat } from '../../wire/frames.ts';
 
 export class FrameCutter {
   readonly #format: FrameFormat;
-  /** Bytes of the present frame that are still to come and that follow its forwarded head. */
+  /** The number of bytes that remain of a frame whose start was forwarded. */
   #tail = 0;
-  /** Start of a header whose bytes were forwarded. */
+  /** The part of a header that has been forwarded so far. */
   readonly #head: Buffer;
   #headLength = 0;
-  /** Pieces of a frame that is held back, their length, and how much is needed to go on. */
+  /** The buffered pieces of an incomplete frame, their total length, and the length needed to continue. */
   #pieces: Buffer[] = [];
   #held = 0;
   #needed: number;
-  /** True after bytes that are no frame: from then on the stream is opaque. */
+  /** Whether a malformed frame was seen. The rest of the stream is then treated as opaque. */
   garbage = false;
 
   constructor(format: FrameFormat) {
@@ -27,12 +27,12 @@ export class FrameCutter {
     this.#needed = format.headerBytes;
   }
 
-  /** Follows bytes that are forwarded as they are. Nothing may be held back (see `release`). */
+  /** Tracks bytes that are forwarded unchanged. The buffer must be empty (see `release`). */
   track(chunk: Buffer): void {
     this.#follow(chunk, Number.POSITIVE_INFINITY);
   }
 
-  /** What was held back, to be forwarded before the next `track`; undefined: nothing. */
+  /** Returns any buffered bytes, which must be forwarded before the next call to `track`. */
   release(): Buffer | undefined {
     if (this.#held === 0) return undefined;
     const bytes = Buffer.concat(this.#pieces, this.#held);
@@ -42,8 +42,8 @@ export class FrameCutter {
   }
 
   /**
-   * Calls `onRest` with the rest of a frame whose head was forwarded, or with bytes that are no
-   * frames, and `onFrame` with each whole frame. The buffers are views of `chunk` where possible.
+   * Calls `onFrame` with each complete frame, and `onRest` with malformed data or the remainder of a partly forwarded
+   * frame. The buffers are views of `chunk` where possible.
    */
   cut(chunk: Buffer, onRest: (bytes: Buffer) => void, onFrame: (frame: Buffer) => void): void {
     const start = this.#held === 0 ? this.#follow(chunk, 0) : 0;
@@ -89,7 +89,7 @@ export class FrameCutter {
     this.#needed = this.#format.headerBytes;
   }
 
-  /** Follows forwarded bytes; ends at the first boundary at or after `from`. Returns where it ended. */
+  /** Tracks forwarded bytes up to the first frame boundary at or after `from`, and returns that offset. */
   #follow(chunk: Buffer, from: number): number {
     const { headerBytes } = this.#format;
     let at = 0;

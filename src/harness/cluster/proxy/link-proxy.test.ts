@@ -21,7 +21,7 @@ function fault(kind: Fault['kind'], shape: string, links: Fault['links'], params
   return { id: 7, kind, shape, atNs: 0, forNs: 0, nodes: [], links, params };
 }
 
-/** Texts of the frames that came, as `kind:text` for link control. */
+/** Collects the text of received frames. Link control frames are recorded as `kind:text`. */
 class Inbox {
   readonly texts: string[] = [];
   #rest = Buffer.alloc(0);
@@ -44,7 +44,7 @@ async function until(condition: () => boolean): Promise<void> {
   expect(condition()).toBe(true);
 }
 
-/** n2 dials n1 through the proxy; n1 only listens. */
+/** In these tests, n2 connects to n1 through the proxy. */
 describe('link proxy', () => {
   let proxy: LinkProxy;
   let server: Server;
@@ -89,7 +89,7 @@ describe('link proxy', () => {
     server.close();
   });
 
-  test('without faults bytes pass untouched, however they are cut', async () => {
+  test('passes bytes unchanged without faults, for any chunking', async () => {
     const socket = await dial();
     const bytes = Buffer.concat(Array.from({ length: 50 }, (_, i) => message(`m${i}`)));
     for (let at = 0; at < bytes.length; at += 7) socket.write(bytes.subarray(at, at + 7));
@@ -100,7 +100,7 @@ describe('link proxy', () => {
   });
 
   test.each([1, 4, 6, 9])(
-    'a partition that begins %i bytes into a frame swallows whole frames only',
+    'drops only whole frames when a partition starts %i bytes into a frame',
     async (split) => {
       const socket = await dial();
       const bytes = message('begun before');
@@ -121,7 +121,7 @@ describe('link proxy', () => {
     },
   );
 
-  test('a frame that a fault held back incomplete goes on after the fault', async () => {
+  test('delivers a partly buffered frame after the fault ends', async () => {
     const socket = await dial();
     proxy.apply(fault('messages', 'repeat', [['n2', 'n1']], { percent: 0 }));
     const bytes = message('in two parts');
@@ -133,7 +133,7 @@ describe('link proxy', () => {
     expect(atN1.texts).toEqual(['whole', 'in two parts']);
   });
 
-  test('a partition refuses new connections and does not tell one end that the other left', async () => {
+  test('refuses new connections during a partition and hides a close from the other end', async () => {
     const socket = await dial();
     await until(() => accepted.length === 1);
     proxy.apply(
@@ -152,7 +152,7 @@ describe('link proxy', () => {
     await until(() => accepted[0]?.destroyed === true);
   });
 
-  test('one-way: link control passes, protocol frames of that direction do not', async () => {
+  test('passes link control but drops protocol frames in a one-way partition', async () => {
     const socket = await dial();
     proxy.apply(fault('partition', 'one-way', [['n2', 'n1']]));
     socket.write(Buffer.concat([message('a'), frame(PING, ''), message('b')]));
@@ -163,7 +163,7 @@ describe('link proxy', () => {
     expect(proxy.undo(7)).toEqual({ framesLost: 2 });
   });
 
-  test('lose: a share of the messages, the same for the same fault', async () => {
+  test('loses a share of the messages, deterministically for each fault', async () => {
     const socket = await dial();
     proxy.apply(fault('messages', 'lose', [['n2', 'n1']], { percent: 50 }));
     for (let i = 0; i < 100; i++) socket.write(Buffer.concat([message(`${i}`), frame(PING, '')]));
@@ -174,7 +174,7 @@ describe('link proxy', () => {
     expect(passed.length).toBeLessThan(75);
   });
 
-  test('repeat, reorder, delay: nothing is lost, and what happened is counted', async () => {
+  test('duplicates, reorders and delays messages without loss, and counts them', async () => {
     const socket = await dial();
     const sent = Array.from({ length: 40 }, (_, i) => `${i}`);
     for (const shape of ['repeat', 'reorder', 'delay']) {
@@ -196,7 +196,7 @@ describe('link proxy', () => {
     }
   });
 
-  test('delay and rate keep the order, and what they hold outlives the fault', async () => {
+  test('preserves order under delays and rate limits, and delivers held frames after the fault', async () => {
     const socket = await dial();
     proxy.apply(fault('link', 'delay', [['n2', 'n1']], { delayMs: 50, jitterMs: 20 }));
     const began = performance.now();
@@ -210,7 +210,7 @@ describe('link proxy', () => {
     expect(atN1.texts.slice(0, 20)).toEqual(Array.from({ length: 20 }, (_, i) => `d${i}`));
   });
 
-  test('of a frame that a slow link has begun, a partition takes nothing', async () => {
+  test('does not drop the rest of a frame that a slow link has started to send', async () => {
     const socket = await dial();
     const big = message('whole');
     socket.write(big.subarray(0, 7));
@@ -230,7 +230,7 @@ describe('link proxy', () => {
     expect(atN1.texts).toEqual(['whole', 'after']);
   });
 
-  test('a frame that is let go after the fault does not land within another', async () => {
+  test('does not insert a released frame into the middle of another', async () => {
     const socket = await dial();
     proxy.apply(fault('messages', 'delay', [['n2', 'n1']], { delayMs: 80, jitterMs: 0 }));
     socket.write(message('held'));
@@ -244,7 +244,7 @@ describe('link proxy', () => {
     expect(atN1.texts).toEqual(['held', 'in two halves']);
   });
 
-  test('disconnect resets both ends; held frames die with their connection', async () => {
+  test('resets both ends on disconnect and discards held frames', async () => {
     const socket = await dial();
     proxy.apply(fault('link', 'delay', [['n2', 'n1']], { delayMs: 60, jitterMs: 0 }));
     socket.write(message('held'));
@@ -259,14 +259,14 @@ describe('link proxy', () => {
     expect(atN1.texts).toEqual(['fresh']);
   });
 
-  test('what was said before an orderly end arrives', async () => {
+  test('delivers everything that was sent before a graceful close', async () => {
     const socket = await dial();
     socket.end(message('x'.repeat(300_000)));
     await until(() => accepted[0]?.destroyed === true || accepted[0]?.readableEnded === true);
     expect(atN1.texts.map((text) => text.length)).toEqual([300_000]);
   });
 
-  test('garbage passes as it came', async () => {
+  test('passes malformed data unchanged', async () => {
     const socket = await dial();
     const garbage = Buffer.alloc(200_000, 0xff);
     socket.write(garbage);
@@ -276,7 +276,7 @@ describe('link proxy', () => {
     await until(() => accepted[0]?.bytesRead === 2 * garbage.length);
   });
 
-  test('a reader that is slow slows the writer', async () => {
+  test('propagates backpressure from a slow reader to the writer', async () => {
     const socket = await dial();
     await until(() => accepted.length === 1);
     accepted[0]?.pause();
@@ -292,7 +292,7 @@ describe('link proxy', () => {
     await until(() => atN1.texts.length === 60);
   });
 
-  test('links without frames stall in a partition and go on after it', async () => {
+  test('stalls unframed links during a partition and resumes afterwards', async () => {
     proxy.close();
     await setUp(undefined);
     const socket = await dial();
@@ -308,7 +308,7 @@ describe('link proxy', () => {
     await until(() => (proxy.counters(7)['bytesHeld'] ?? 0) > 8_000_000);
     await new Promise((done) => setTimeout(done, 50));
     expect(atN1.texts).toEqual(['first']);
-    // No more is held than that, however much is written.
+    // The buffer is bounded no matter how much is written.
     expect(proxy.counters(7)['bytesHeld']).toBeLessThan(9_000_000);
     proxy.undo(7);
     await until(() => atN1.texts.length === 31);

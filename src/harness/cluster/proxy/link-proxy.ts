@@ -1,10 +1,9 @@
 /**
- * The link proxy: every directed link between two nodes has a listener here, which dials the real
- * peer. Faults of links and messages are applied on the way, by frame.
+ * The link proxy. Every directed link between two nodes has a listener here that connects to the real peer. Link and
+ * message faults are applied to the traffic frame by frame.
  *
- * A connection from `a` to `b` carries the links `a → b` and `b → a`. While both are cut, new
- * connections are refused, and the end of one side is not told to the other: a partition would not
- * tell it either.
+ * A connection from `a` to `b` carries the links `a → b` and `b → a`. While they are cut, new connections are refused
+ * and a close on one side is hidden from the other, as in a real partition.
  */
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import type { NodeName } from '../../../base/operation.ts';
@@ -15,13 +14,13 @@ import { Direction } from './direction.ts';
 import { onLink } from '../../nemesis/kinds.ts';
 import { activate, count, type ActiveEffect } from '../../nemesis/link-effects.ts';
 
-/** Where a proxy finds the peer. */
+/** How the proxy reaches a peer. */
 export interface Route {
   readonly host: string;
   readonly port: number;
-  /** Local address to dial from; undefined: any. */
+  /** The source address to bind to, if any. */
   readonly source: string | undefined;
-  /** Connects to the peer instead, where it has no address that can be dialled. */
+  /** Opens the connection to a peer that has no directly reachable address. */
   readonly dial?: () => Socket;
 }
 
@@ -31,14 +30,14 @@ interface Connection {
   readonly near: Socket;
   readonly far: Socket;
   readonly directions: readonly Direction[];
-  /** One side has ended and the other must not know yet. */
+  /** Whether one side has closed during a partition and the other must not learn of it yet. */
   halfGone: boolean;
 }
 
 export class LinkProxy {
   readonly #format: FrameFormat | undefined;
   readonly #servers = new Map<string, Server>();
-  /** Effects by directed link. The lists are shared with the directions of its connections. */
+  /** The effects on each directed link. Each list is shared with the link's `Direction` objects. */
   readonly #effects = new Map<string, ActiveEffect[]>();
   readonly #faults = new Map<
     number,
@@ -46,12 +45,12 @@ export class LinkProxy {
   >();
   readonly #connections = new Set<Connection>();
 
-  /** `format` undefined: the links carry bytes without frames; then a cut stalls them. */
+  /** If `format` is undefined, the links carry unframed bytes, and a cut stalls them instead of dropping frames. */
   constructor(format: FrameFormat | undefined) {
     this.#format = format;
   }
 
-  /** Opens the listener on which `from` finds `to`; returns its port. */
+  /** Opens the listener through which `from` reaches `to`, and returns its port. */
   async listen(from: NodeName, to: NodeName, host: string, route: Route): Promise<number> {
     const server = createServer({ noDelay: true }, (near) => this.#accept(from, to, near, route));
     await new Promise<void>((resolve, reject) => {
@@ -62,7 +61,7 @@ export class LinkProxy {
     return (server.address() as AddressInfo).port;
   }
 
-  /** Applies a fault. False: it is none that the proxy can apply. Only one fault with the same id can be on. */
+  /** Applies a fault. Returns false if the proxy does not handle this kind. The id must not be active already. */
   apply(fault: Fault): boolean {
     const counters: Record<string, number> = {};
     let any = false;
@@ -78,12 +77,12 @@ export class LinkProxy {
     return true;
   }
 
-  /** What the fault did so far: `framesLost`, `connectionsRefused`, `messagesDelayed`, … */
+  /** Returns a fault's counters so far, such as `framesLost` and `connectionsRefused`. */
   counters(id: number): Readonly<Record<string, number>> {
     return { ...this.#faults.get(id)?.counters };
   }
 
-  /** Ends a fault; returns its last counters. Ends the connections of which only one side was left. */
+  /** Heals a fault, closes the connections that it left half-open, and returns its final counters. */
   undo(id: number): Readonly<Record<string, number>> {
     const fault = this.#faults.get(id);
     for (const [from, to] of fault?.links ?? []) {
@@ -98,7 +97,7 @@ export class LinkProxy {
     return { ...fault?.counters };
   }
 
-  /** Resets the connections between the ends of these links. Returns how many. */
+  /** Resets the connections between the ends of these links and returns their number. */
   disconnect(links: readonly Link[]): number {
     const struck = [...this.#connections].filter(({ from, to }) =>
       links.some(([a, b]) => (a === from && b === to) || (a === to && b === from)),
@@ -107,7 +106,7 @@ export class LinkProxy {
     return struck.length;
   }
 
-  /** Closes the listeners and ends the connections of a node that was removed. */
+  /** Closes the listeners and connections of a removed node. */
   forget(node: NodeName): void {
     for (const connection of [...this.#connections])
       if (connection.from === node || connection.to === node) this.#destroy(connection);
@@ -118,7 +117,6 @@ export class LinkProxy {
     }
   }
 
-  /** Ends everything. */
   close(): void {
     for (const server of this.#servers.values()) server.close();
     for (const connection of this.#connections) this.#destroy(connection);
@@ -157,7 +155,7 @@ export class LinkProxy {
     far.on('close', (broken) => this.#gone(connection, near, broken));
   }
 
-  /** Ends the other side too. After an orderly end, the other side first gets all that was sent. */
+  /** Propagates a close to the other side. After a graceful close, the other side first receives all pending data. */
   #gone(connection: Connection, other: Socket, broken: boolean): void {
     const cut = this.#cutBetween(connection.from, connection.to) !== undefined;
     if (other.destroyed || (broken && !cut)) this.#destroy(connection);
@@ -181,12 +179,12 @@ function linkName(from: NodeName, to: NodeName): string {
   return `${from}>${to}`;
 }
 
-/** Ends a connection at once, by a reset if it is an open TCP connection. */
+/** Closes a connection immediately, with a reset if it is an open TCP connection. */
 function reset(socket: Socket): void {
   const isTcp = socket.remoteFamily !== undefined;
   if (socket.connecting || socket.destroyed || !isTcp) socket.destroy();
   else socket.resetAndDestroy();
 }
 
-/** Errors need no handling: `close` follows them. */
+/** Errors need no handling, because a `close` event always follows. */
 function ignore(): void {}

@@ -1,6 +1,6 @@
 /**
- * Streams through the link proxy while faults of every kind come and go, several at once, beginning and
- * ending at any byte: what arrives is what was sent, frame by frame, and every frame is accounted for.
+ * Streams data through the link proxy while overlapping faults of every kind start and stop at arbitrary bytes. Every
+ * frame that arrives must have been sent, and every frame must be accounted for.
  */
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -14,7 +14,7 @@ const HEAD_BYTES = 5;
 const THERE: Link = ['n2', 'n1'];
 const BACK: Link = ['n1', 'n2'];
 
-/** Numbered frames whose payload follows from their number, so that nothing false can pass for one. */
+/** Sends numbered frames whose payload is derived from the number, so that corruption is detectable. */
 class Sender {
   readonly kinds: number[] = [];
   readonly bytes: Buffer[] = [];
@@ -25,7 +25,7 @@ class Sender {
     this.#chance = chance;
   }
 
-  /** Some frames more; every now and then the last one ends in a later call. */
+  /** Writes a few more frames. Sometimes the last one is completed by a later call. */
   write(socket: Socket): void {
     const frames = Array.from({ length: this.#chance.between(1, 5) }, () => this.#frame());
     const all = Buffer.concat([...this.#rest, ...frames]);
@@ -59,7 +59,7 @@ function frame(kind: number, number: number, filler: number): Buffer {
   return bytes;
 }
 
-/** Frames as they arrive on one connection. */
+/** Parses the frames that arrive on one connection. */
 class Receiver {
   readonly arrived: { readonly kind: number; readonly number: number }[] = [];
   readonly chunks: Buffer[] = [];
@@ -70,7 +70,7 @@ class Receiver {
     this.#rest = Buffer.concat([this.#rest, chunk]);
   }
 
-  /** Reads what came; throws on what nobody can have sent. */
+  /** Parses the received bytes. Throws on a frame that was never sent. */
   read(sender: Sender): void {
     while (this.#rest.length >= HEAD_BYTES) {
       const length = this.#rest.readUInt32LE(0) + 4;
@@ -84,13 +84,13 @@ class Receiver {
     }
   }
 
-  /** Nothing of a frame is left over. */
+  /** Whether no partial frame remains. */
   get whole(): boolean {
     return this.#rest.length === 0;
   }
 }
 
-/** A fault of any kind that the proxy knows, on one direction or both. */
+/** Returns a random fault that the proxy supports, in one direction or both. */
 function anyFault(chance: Random, id: number, kinds: readonly string[]): Fault {
   const [kind, shape] = chance.pick(kinds).split(':') as [Fault['kind'], string];
   const links = chance.pick<readonly Link[]>([[THERE], [BACK], [THERE, BACK]]);
@@ -154,7 +154,7 @@ describe('streams through the proxy', () => {
     };
   }
 
-  /** Faults come and go while both ends write. Returns what all of them counted. */
+  /** Injects and heals faults while both ends write. Returns the sum of their counters. */
   async function disturb(
     chance: Random,
     kinds: readonly string[],
@@ -182,7 +182,7 @@ describe('streams through the proxy', () => {
   }
 
   test.each([1, 2, 3, 4, 5, 6])(
-    'frames are whole and true, and each is delivered, lost or repeated as counted (%i)',
+    'keeps frames intact, and delivers, drops or duplicates each one as counted (%i)',
     async (seed) => {
       const chance = random(`streams ${seed}`);
       const dial = await open(FRAME_FORMAT);
@@ -199,7 +199,7 @@ describe('streams through the proxy', () => {
       for (const { from, sender } of ends) sender.end(from);
 
       const sent = ends.reduce((sum, { sender }) => sum + sender.kinds.length, 0);
-      // What was held when its fault ended still falls to a cut that began meanwhile: all are undone now.
+      // A frame held past the end of its fault can still be dropped by a later cut. By now all faults are healed.
       const count = (name: string): number => counted[name] ?? 0;
       const expected = (): number =>
         sent - count('framesLost') - count('messagesLost') + count('messagesRepeated');
@@ -219,13 +219,13 @@ describe('streams through the proxy', () => {
         expect(control).toEqual(control.toSorted((a, b) => a - b));
         expect(new Set(control).size).toBe(control.length);
       }
-      // The run did something.
+      // Guard against a run in which the faults had no effect.
       expect(count('framesLost')).toBeGreaterThan(0);
       expect(count('messagesRepeated')).toBeGreaterThan(0);
     },
   );
 
-  test.each([1, 2, 3])('without faults that take, all arrive in order (%i)', async (seed) => {
+  test.each([1, 2, 3])('delivers all frames in order if no fault drops any (%i)', async (seed) => {
     const chance = random(`slow streams ${seed}`);
     const dial = await open(FRAME_FORMAT);
     const near = await dial();
@@ -245,7 +245,7 @@ describe('streams through the proxy', () => {
     expect(got.arrived.map(({ number }) => number)).toEqual(sender.kinds.map((_, i) => i));
   });
 
-  test.each([1, 2, 3])('bytes without frames arrive as they were sent (%i)', async (seed) => {
+  test.each([1, 2, 3])('delivers unframed bytes unchanged (%i)', async (seed) => {
     const chance = random(`bytes ${seed}`);
     const dial = await open(undefined);
     const near = await dial();
@@ -274,7 +274,7 @@ describe('streams through the proxy', () => {
   });
 
   test.each([1, 2, 3, 4])(
-    'connections that are cut and made anew start clean, and mix with none before them (%i)',
+    'starts each new connection clean, with no data from earlier ones (%i)',
     async (seed) => {
       const chance = random(`reconnects ${seed}`);
       const dial = await open(FRAME_FORMAT);
@@ -304,7 +304,7 @@ describe('streams through the proxy', () => {
           );
           near.destroy();
         }
-        // Held frames die with their connection: nothing of this round may come in the next one.
+        // Held frames are discarded with their connection, so nothing from this round may arrive in the next.
         await wait(chance.below(20));
         expect(accepted.length).toBe(known + 1);
       }

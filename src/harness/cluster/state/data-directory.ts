@@ -36,7 +36,7 @@ function relocate(link: string): void {
   const nodes = readdirSync(link);
   const data = join(publicParent(link), PREFIX + randomBytes(6).toString('hex'));
   rmSync(link, { recursive: true });
-  // The link comes first, so that a crash cannot leave a directory that nothing refers to.
+  // The link is created first, so that a crash cannot leave an unreferenced directory.
   symlinkSync(data, link);
   makeTraversable(data);
   for (const node of nodes) mkdirSync(join(data, node), { mode: 0o700 });
@@ -56,7 +56,7 @@ function publicParent(path: string): string {
   const parent = usable.find((each) => statSync(each).dev === dev) ?? usable[0];
   if (parent !== undefined) return parent;
   throw new UserError(
-    'servers that root starts run as the user nobody, and there is no directory for their data.',
+    'when hermes runs as root, servers run as the user nobody, but no directory is accessible to that user.',
     'Make /var/tmp or /tmp writable, or run hermes as an ordinary user.',
   );
 }

@@ -1,10 +1,9 @@
 /**
- * Where running clusters live: a folder each, `STATE/<name>/`, with the holder's control socket, the
- * replicas' client sockets, their data and logs.
+ * Locates the state of running clusters. Each has a directory `STATE/<name>/` with the supervisor's control socket and
+ * the nodes' sockets, data and logs.
  *
- * STATE is `$HERMES_STATE`, or `hermes` in `$XDG_STATE_HOME`, or `~/.local/state/hermes`. A socket's
- * path must stay below 100 bytes; where STATE is too long for that, a short folder of this user under
- * /tmp takes its place.
+ * STATE is `$HERMES_STATE`, `$XDG_STATE_HOME/hermes` or `~/.local/state/hermes`. Socket paths must be shorter than 100
+ * bytes, so a STATE that is too long is replaced by a short per-user directory under /tmp.
  */
 import { createHash } from 'node:crypto';
 import { lstatSync, readdirSync } from 'node:fs';
@@ -14,15 +13,15 @@ import { reasonOf } from '../../../base/file-error.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { makeFolder } from '../../../history/make-folder.ts';
 
-/** Longest path of a socket, in bytes (the kernel's own limit is 104 or 108). */
+/** The maximum length of a socket path in bytes. The kernel's own limit is 104 or 108. */
 const MAX_SOCKET_PATH = 99;
 const MAX_NAME = 24;
-/** Start of the folder that is used where STATE is too long; the user's id follows. */
+/** The prefix of the fallback directory, to which the user's id is appended. */
 const SHORT = '/tmp/hermes-';
-/** The longest name of a socket in a cluster's folder. */
+/** The longest socket name in a cluster's directory. */
 const LONGEST_SOCKET = '/control.sock';
 
-/** The folder of all clusters of this user. Not created here. */
+/** Returns the directory that holds all of this user's clusters, without creating it. */
 export function stateRoot(env: NodeJS.ProcessEnv = process.env): string {
   const wanted = resolve(
     env['HERMES_STATE'] ??
@@ -34,20 +33,20 @@ export function stateRoot(env: NodeJS.ProcessEnv = process.env): string {
   return `${SHORT}${process.getuid?.() ?? -1}/${short}`;
 }
 
-/** The folder of one cluster. Throws a `UserError` on a name that cannot be a folder's. */
+/** Returns a cluster's directory. Throws a `UserError` if the name is invalid. */
 export function clusterDir(name: string, env: NodeJS.ProcessEnv = process.env): string {
   if (!/^[a-z0-9][a-z0-9._-]*$/i.test(name) || name.length > MAX_NAME) {
     throw new UserError(
-      `"${name}" cannot be the name of a cluster.`,
-      `Use letters, digits, dots, dashes and underscores, at most ${MAX_NAME} of them.`,
+      `Invalid cluster name "${name}".`,
+      `Use at most ${MAX_NAME} letters, digits, dots, dashes and underscores, starting with a letter or digit.`,
     );
   }
   return join(stateRoot(env), name);
 }
 
 /**
- * Creates STATE for this user alone, and returns the folders that were missing, the outermost first. Throws a
- * `UserError` if somebody else owns it.
+ * Creates STATE with access for this user only, and returns the directories that were created, outermost first. Throws
+ * a `UserError` if another user owns it.
  */
 export function makeStateRoot(): string[] {
   const root = stateRoot();
@@ -56,23 +55,23 @@ export function makeStateRoot(): string[] {
     made = makeFolder(root, 0o700);
   } catch (error) {
     throw new UserError(
-      `no folder for clusters can be made at ${root}: ${reasonOf(error)}.`,
-      'Set HERMES_STATE to a folder of your own.',
+      `cannot create the state directory ${root}: ${reasonOf(error)}.`,
+      'Set HERMES_STATE to a directory that you own.',
     );
   }
   const uid = process.getuid?.();
-  // Under /tmp anybody may have made the folder above first.
+  // Under /tmp, another user may have created the parent directory first.
   for (const folder of root.startsWith(SHORT) ? [root, dirname(root)] : [root]) {
     if (uid === undefined || lstatSync(folder).uid === uid) continue;
     throw new UserError(
       `${folder} belongs to another user.`,
-      'Set HERMES_STATE to a folder of your own.',
+      'Set HERMES_STATE to a directory that you own.',
     );
   }
   return made;
 }
 
-/** Names of all folders in STATE, running clusters and remains alike. */
+/** Returns the names of all directories in STATE, including those of crashed clusters. */
 export function clusterNames(): string[] {
   try {
     return readdirSync(stateRoot(), { withFileTypes: true })
@@ -84,12 +83,12 @@ export function clusterNames(): string[] {
   }
 }
 
-/** Files of a cluster's folder. */
+/** The paths within a cluster's directory. */
 export const FILES = {
   control: (dir: string) => join(dir, 'control.sock'),
   /** The replica's client socket. */
   socket: (dir: string, node: string) => join(dir, `${node}.sock`),
-  /** Leads to a program's TCP port where that cannot be reached from here. */
+  /** The socket that forwards to a node's TCP port when that port is not directly reachable. */
   forward: (dir: string, node: string, port?: number) =>
     join(dir, `${node}${port === undefined ? '' : `.${port}`}.fwd`),
   data: (dir: string, node: string) => join(dir, 'data', node),

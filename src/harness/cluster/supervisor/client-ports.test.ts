@@ -16,7 +16,7 @@ async function take(...args: Parameters<typeof takePorts>): Promise<TakenPorts> 
   return ports;
 }
 
-test('clusters that start at once get blocks of their own', async () => {
+test('gives separate blocks to clusters that start concurrently', async () => {
   const bases = (
     await Promise.all([take(undefined, 3), take(undefined, 5), take(undefined, 3)])
   ).map(({ base }) => base);
@@ -24,20 +24,20 @@ test('clusters that start at once get blocks of their own', async () => {
   for (const base of bases) expect(base % 20).toBe(0);
 });
 
-test('a block stays its cluster’s while a program has not taken its ports yet', async () => {
+test('keeps a block reserved until the nodes have bound their ports', async () => {
   const first = await take(undefined, 3);
   await freePortsAgain(first);
   const second = await take(undefined, 3);
   expect(second.base).not.toBe(first.base);
 });
 
-test('more nodes than a block holds take more blocks', async () => {
+test('takes several blocks for more nodes than one block holds', async () => {
   const { base, servers } = await take(undefined, 30);
   expect(servers).toHaveLength(30);
   expect((await take(undefined, 3)).base).not.toBe(base);
 });
 
-test('a block that was asked for is that block or an error with the next one', async () => {
+test('takes the requested block, or fails and suggests the next one', async () => {
   const server = createServer();
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as { port: number };
@@ -49,7 +49,7 @@ test('a block that was asked for is that block or an error with the next one', a
   server.close();
 });
 
-test('the base itself is no node’s: who asks for a block gets it without', async () => {
+test('takes a requested block even if its unused base port is in use', async () => {
   const first = await take(undefined, 2);
   await freePortsAgain(first);
   expect(await take(first.base, 2)).toMatchObject({ base: first.base, guard: undefined });

@@ -1,7 +1,7 @@
 /**
- * The ports on which clients reach a cluster's nodes: node n at base + n, in blocks of 20. hermes listens on these
- * ports from the moment it chooses them: for good where it forwards to the nodes (`hasDoors`), else until just before
- * the programs listen there. It listens on the base, which no node uses, as long as the cluster lives, so that no
+ * Allocates the client ports of a cluster in blocks of 20, with node n at base + n. hermes binds the ports as soon as
+ * it chooses them. It keeps them if it forwards connections to the nodes (`forwardsClientPorts`), and otherwise
+ * releases them just before the nodes bind them. It holds the unused base port for the cluster's lifetime, so that no
  * other cluster takes the block in between.
  */
 import { createServer, type AddressInfo, type Server } from 'node:net';
@@ -13,17 +13,19 @@ const LAST_BASE = 9_900;
 const BLOCK = 20;
 const HOST = '127.0.0.1';
 
-/** Listeners on the ports `base + 1 …`, in order. */
+/** The listeners on the ports from `base + 1` upward, in order. */
 export interface TakenPorts {
   readonly base: number;
-  /** The listener on the base; undefined: the user asked for this block, and another program has that port. */
+  /**
+   * The listener on the base port. It is undefined if the user requested this block and another process has that port.
+   */
   readonly guard: Server | undefined;
   readonly servers: readonly Server[];
 }
 
 /**
- * Takes the ports of a block: the one that is `wanted`, else the first free one after `skip` others. If the wanted
- * one is not free, throws a `UserError` that names the port and, where it can be found, the program that has it.
+ * Reserves the requested block of ports, or else the first free one after skipping `skip` blocks. If a requested port
+ * is in use, throws a `UserError` that names it and, if possible, its owner.
  */
 export async function takePorts(
   wanted: number | undefined,
@@ -44,26 +46,26 @@ export async function takePorts(
     guard.close();
   }
   throw new UserError(
-    `no ${count} free ports in a row between ${FIRST_BASE} and ${LAST_BASE + BLOCK}.`,
-    'Name others with --base-port, or stop clusters: hermes cluster down --all',
+    `could not find ${count} consecutive free ports between ${FIRST_BASE} and ${LAST_BASE + BLOCK}.`,
+    'Choose another range with --base-port, or stop clusters with: hermes cluster down --all',
   );
 }
 
-/** A listener on the port that is wanted, or, if somebody has it, on any other. */
+/** Listens on the requested port or, if it is in use, on any free one. */
 export async function takePort(wanted: number): Promise<{ port: number; server: Server }> {
   const server = (await take(wanted)) ?? (await take(0));
   if (server === undefined) throw new Error(`no free port on ${HOST}`);
   return { port: (server.address() as AddressInfo).port, server };
 }
 
-/** Closes the listeners on the nodes' ports. Resolves when programs can listen there. */
+/** Closes the listeners on the nodes' ports, and resolves when the nodes can bind them. */
 export async function freePortsAgain({ servers }: Pick<TakenPorts, 'servers'>): Promise<void> {
   await Promise.all(
     servers.map((server) => new Promise<void>((resolve) => server.close(() => resolve()))),
   );
 }
 
-/** The listeners on all ports, or the number of the first port that is taken. */
+/** Listens on all of the ports. Returns the listeners, or the first port that is in use. */
 async function takeAll(base: number, count: number): Promise<Server[] | number> {
   const tried = await Promise.all(Array.from({ length: count }, (_, i) => take(base + 1 + i)));
   const servers = tried.filter((server) => server !== undefined);
@@ -84,7 +86,7 @@ async function portTaken(port: number, base: number, count: number): Promise<Use
   const owner = await whoHas(port);
   const next = base + Math.ceil((count + 1) / BLOCK) * BLOCK;
   return new UserError(
-    `port ${port} is taken by another program${owner === undefined ? '' : ` (${owner})`}.`,
-    `Choose another range with --base-port ${next}, or stop that program.`,
+    `port ${port} is in use by another process${owner === undefined ? '' : ` (${owner})`}.`,
+    `Choose another range with --base-port ${next}, or stop that process.`,
   );
 }

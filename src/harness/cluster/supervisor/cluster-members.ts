@@ -1,6 +1,5 @@
 /**
- * Changes the membership of a real cluster through its target. Each change is tried again until it succeeds or the
- * time is up.
+ * Changes the membership of a real cluster through its target. Each change is retried until it succeeds or times out.
  */
 import { nodeId } from '../../../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../../../base/operation.ts';
@@ -19,9 +18,9 @@ type View = Pick<NodeStatus, 'epoch' | 'members'>;
 export interface MembersReach {
   target(): Promise<Target>;
   nodes(): ClusterNodes;
-  /** Undefined: the target reports none. */
+  /** Returns the nodes' statuses, or undefined if the target does not report any. */
   statuses(): Promise<readonly NodeStatus[] | undefined>;
-  /** Aborted when the cluster is being stopped. */
+  /** Aborts when the cluster is stopping. */
   readonly signal: AbortSignal;
 }
 
@@ -73,7 +72,7 @@ export class ClusterMembers implements Members {
 
   async #changes(): Promise<MemberChanges> {
     const { name, members } = await this.#reach.target();
-    if (members === undefined) throw new Error(`the members of ${name} are fixed`);
+    if (members === undefined) throw new Error(`${name} does not support membership changes`);
     return members;
   }
 
@@ -86,7 +85,7 @@ export class ClusterMembers implements Members {
     return infoOf(this.#reach.nodes().infos, node);
   }
 
-  /** Repeats `attempt` until it succeeds. False: it did not in time, or the cluster is being stopped. */
+  /** Retries `attempt` until it succeeds. Yields false on timeout or when the cluster is stopping. */
   #until(ms: number, attempt: (signal: AbortSignal) => Promise<boolean>): Work<boolean> {
     return promised(() => {
       const signal = AbortSignal.any([this.#reach.signal, AbortSignal.timeout(ms)]);

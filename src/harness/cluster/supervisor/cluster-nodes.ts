@@ -1,6 +1,6 @@
 /**
- * The nodes of a cluster, as its holder manages them: those with which it began, and those that joined or left since.
- * Changes are made one after another.
+ * Tracks a cluster's nodes for its supervisor, including nodes that joined or left after the start. Changes are
+ * serialized.
  */
 import { mkdirSync } from 'node:fs';
 import type { AddressInfo, Server } from 'node:net';
@@ -20,21 +20,21 @@ import { clusterOf, secretOf } from '../../target/target-spec.ts';
 import { Turns } from '../turns.ts';
 import { hasDoors, type HolderConfig } from './holder-config.ts';
 
-/** Clients find every node on loopback, wherever it runs, so that no other machine can reach it. */
+/** Clients reach every node through loopback, wherever it runs, so that no other machine can connect. */
 const LOOPBACK = '127.0.0.1';
 
 export class ClusterNodes {
   readonly #config: HolderConfig;
   readonly #testbed: Testbed;
   readonly #base: number;
-  /** Listeners of this process that forward connections to nodes whose programs cannot be reached directly. */
+  /** The listeners that forward connections to nodes that are not directly reachable. */
   readonly #doors = new Map<NodeName, readonly Server[]>();
   #founders: readonly NodeName[];
   #places: readonly Place[] = [];
   readonly #left = new Set<NodeName>();
-  /** Protocol id of the next brand-new node, higher than any that was ever used. */
+  /** The protocol id of the next new node. Ids are never reused. */
   #nextId: number;
-  /** The name by which the programs of this cluster know it (`NodeInfo.cluster`). */
+  /** The cluster identity that the nodes use (`NodeInfo.cluster`). */
   #cluster: string | undefined;
   readonly #turns = new Turns();
 
@@ -70,17 +70,17 @@ export class ClusterNodes {
     }));
   }
 
-  /** The nodes with which the cluster began. Some may have been replaced since. */
+  /** The initial members, including any that were replaced since. */
   get founders(): readonly NodeName[] {
     return this.#founders;
   }
 
-  /** Nodes that have left, and whose program was then ended. */
+  /** The nodes that left the cluster and whose process was then stopped. */
   get left(): readonly NodeName[] {
     return [...this.#left];
   }
 
-  /** Takes the addresses of the first nodes, and the listeners that are to forward to them. */
+  /** Records the addresses of the initial nodes and starts forwarding to them from the given listeners. */
   prepared(places: readonly Place[], doors: readonly Server[]): void {
     this.#places = places;
     for (const [i, door] of doors.entries())
@@ -88,29 +88,29 @@ export class ClusterNodes {
     for (const node of this.infos) this.#makeFolder(node);
   }
 
-  /** Makes a brand-new node and starts its program. If it throws, nothing is left of it. */
+  /** Creates and starts a new node. On failure, the node is removed again. */
   add(target: Target): Promise<NodeInfo> {
     return this.#inTurn(() => this.#add(target));
   }
 
-  /** Ends a node for good, and removes everything that it has, its data too. Does nothing if there is no such node. */
+  /** Stops a node permanently and removes its resources and data. An unknown node is ignored. */
   remove(node: NodeName): Promise<void> {
     return this.#inTurn(() => this.#remove(node));
   }
 
-  /** Ends the program of a node that has left. */
+  /** Stops the process of a node that has left the cluster. */
   async retire(node: NodeName): Promise<void> {
     this.#left.add(node);
     await this.#testbed.end(infoOf(this.infos, node).name);
   }
 
-  /** Starts the program of a node again, on its old data. False: it runs, or there is no such node. */
+  /** Restarts a node with its existing data. Returns false if it is running or unknown. */
   async restart(node: NodeName): Promise<boolean> {
     this.#left.delete(node);
     return this.#testbed.restart(node);
   }
 
-  /** Starts a node again on an empty data folder, as if it had lost its disk. */
+  /** Restarts a node with an empty data directory, as if it had lost its disk. */
   wipe(node: NodeName): Promise<void> {
     return this.#inTurn(async () => {
       await this.#testbed.end(node);
@@ -120,7 +120,7 @@ export class ClusterNodes {
     });
   }
 
-  /** Ends all programs, empties all data folders, and starts the nodes as a new cluster. */
+  /** Stops all nodes, empties their data directories and starts them as a new cluster. */
   refound(target: Target): Promise<readonly NodeInfo[]> {
     return this.#inTurn(async () => {
       const names = this.#places.map(({ node }) => node);
@@ -144,13 +144,13 @@ export class ClusterNodes {
   async #add(target: Target): Promise<NodeInfo> {
     if (this.#nextId >= MAX_NODES) {
       throw new UserError(
-        `this cluster has used up its ${MAX_NODES} names of nodes.`,
-        'Names are never used again. Let a node come back that left, or start a new cluster.',
+        `this cluster has used all ${MAX_NODES} node names.`,
+        'Names are never reused. Rejoin a node that left, or start a new cluster.',
       );
     }
     const name = nodeName(this.#nextId++);
     const { port, server } = await takePort(this.#base + this.#nextId);
-    // Plain processes listen on these ports themselves.
+    // Plain processes bind these ports themselves.
     if (hasDoors(this.#config)) this.#openDoor(name, server);
     else await freePortsAgain({ servers: [server] });
     try {
@@ -177,8 +177,8 @@ export class ClusterNodes {
   }
 
   /**
-   * Forwards connections to the same port of the node: through the testbed if it can do that, else by the unix sockets
-   * that lead there. `named`: it is one of the node's further ports (`Target.ports`).
+   * Forwards connections to the same port on the node, through the testbed if it supports that and otherwise through
+   * Unix sockets. `named` marks one of the node's additional ports (`Target.ports`).
    */
   #openDoor(node: NodeName, server: Server, named = false): void {
     const { dir } = this.#config;
@@ -200,7 +200,7 @@ export class ClusterNodes {
     this.#makeFolder(info);
   }
 
-  /** Makes the node's data folder, if that is on this machine. */
+  /** Creates the node's data directory if it is on this machine. */
   #makeFolder({ name, dataDir }: NodeInfo): void {
     if (dataDir === FILES.data(this.#config.dir, name))
       mkdirSync(dataDir, { recursive: true, mode: 0o700 });

@@ -1,5 +1,5 @@
 /**
- * What faults can do to a cluster of real programs. The testbed does it to processes and links, the target to the
+ * Connects the fault engine to a real cluster. The testbed handles process and link faults, and the target handles the
  * rest.
  */
 import { performance } from 'node:perf_hooks';
@@ -17,7 +17,6 @@ export interface PlaceReach extends MembersReach {
   readonly programs: ProgramFaults;
 }
 
-/** How long a node may take to say whether it is ready, in ms. */
 const READY_WITHIN_MS = 1_000;
 
 export function clusterPlace(reach: PlaceReach): Place {
@@ -46,7 +45,10 @@ export function clusterPlace(reach: PlaceReach): Place {
   };
 }
 
-/** Where the target cannot be made again, its file has changed, say, nobody can be asked. */
+/**
+ * Returns whether a node is ready. If the target cannot be reloaded, for example because its file changed, the node is
+ * assumed to be ready.
+ */
 async function serves(reach: PlaceReach, node: NodeName): Promise<boolean> {
   const target = await reach.target().catch(() => undefined);
   try {

@@ -1,4 +1,6 @@
-/** Faults by hand: what `hermes cluster kill|pause|partition|fault|heal …` ask of a holder. */
+/**
+ * Helpers for injecting faults manually through a supervisor, as `hermes cluster kill|pause|partition|fault|heal` do.
+ */
 import type { NodeName } from '../../../base/operation.ts';
 import { random } from '../../../base/random.ts';
 import { UserError } from '../../../base/user-error.ts';
@@ -9,37 +11,37 @@ import type { HolderClient } from './holder-client.ts';
 import { resolveLeader } from '../resolve-leader.ts';
 import { nameOfSpec, targetOfSpec } from '../../target/target-of-spec.ts';
 
-/** A fault that the holder gives an id and that lasts until somebody ends it. */
+/** Builds a fault that lasts until it is healed. The supervisor assigns its id. */
 export function lastingFault(given: Partial<Fault> & Pick<Fault, 'kind'>): Fault {
   return { id: 0, shape: '', atNs: 0, forNs: 0, nodes: [], links: [], params: {}, ...given };
 }
 
-/** The nodes that the user named. Throws a `UserError` on an unknown name. */
+/** Parses the node names that the user gave. Throws a `UserError` for an unknown name. */
 export function chosenNodes(words: readonly string[], nodes: readonly NodeName[]): NodeName[] {
   const asked = words.flatMap((word) => word.split(',')).filter((word) => word !== '');
   for (const word of asked)
     if (!nodes.includes(word))
-      throw new UserError(`there is no node ${word}.`, `Nodes: ${nodes.join(', ')}.`);
+      throw new UserError(`unknown node ${word}.`, `Nodes: ${nodes.join(', ')}.`);
   return [...new Set(asked)];
 }
 
 export interface FaultWish {
-  /** `kind` or `kind:shape`. */
+  /** The fault as `kind` or `kind:shape`. */
   readonly text: string;
-  /** Nodes to strike, or whose links to strike; empty: drawn. */
+  /** The nodes to affect, or whose links to affect. If it is empty, they are chosen at random. */
   readonly nodes: readonly NodeName[];
-  /** Parameters that replace the drawn ones. */
+  /** The parameters that override the random ones. */
   readonly params: Readonly<Record<string, number>>;
   readonly seed: number | string;
 }
 
-/** Draws a fault as a schedule would, then puts in the nodes and parameters that the user named. */
+/** Generates a random fault as a schedule would, and then applies the user's nodes and parameters. */
 export function wishedFault(wish: FaultWish, all: readonly NodeName[]): Fault {
   const choices = parseNemesis([wish.text]);
   const [choice] = choices;
   if (choice === undefined || choices.length > 1 || wish.text === 'all')
     throw new UserError(
-      'name one kind of fault.',
+      'expected exactly one kind of fault.',
       'For example: hermes cluster fault messages:lose',
     );
   const chance = random(wish.seed);
@@ -48,11 +50,11 @@ export function wishedFault(wish: FaultWish, all: readonly NodeName[]): Fault {
   const strike = KINDS[choice.kind].shapes[shape]?.draw(chance, all);
   if (strike === undefined) {
     throw new UserError(
-      `${choice.kind}:${shape} cannot be done to ${all.length} nodes.`,
+      `${choice.kind}:${shape} is not possible with ${all.length} nodes.`,
       'Choose another shape.',
     );
   }
-  // A fault by hand spares no node, unless the user sets `survivors`.
+  // A manual fault spares no node unless the user sets `survivors`.
   const spare = strike.params['survivors'] === undefined ? {} : { survivors: 0 };
   const params = { ...strike.params, ...spare, ...wish.params };
   const { kind } = choice;
@@ -67,27 +69,27 @@ export function wishedFault(wish: FaultWish, all: readonly NodeName[]): Fault {
     : lastingFault({ kind, shape, nodes: wish.nodes, params });
 }
 
-/** Applies a fault. Throws a `UserError` with the reason if it could not be applied. */
+/** Injects a fault. Throws a `UserError` with the reason if that fails. */
 export async function inflict(holder: HolderClient, asked: Fault): Promise<FaultReport> {
   const report = await holder.call('inject', { fault: await resolved(holder, asked) });
   if (report.error !== undefined) throw new UserError(`${report.error}.`);
   return report;
 }
 
-/** The fault with `leader` replaced by the present leader. Throws a `UserError` when nobody knows who leads. */
+/** Replaces `leader` in a fault with the current leader. Throws a `UserError` if the leader is unknown. */
 export async function resolved(holder: HolderClient, fault: Fault): Promise<Fault> {
   if (fault.nodes !== 'leader') return fault;
   const { target: spec, nodes } = await holder.call('describe', {});
   const target = await targetOfSpec(spec);
   try {
-    if (target === undefined) throw new Error(`nobody can ask ${nameOfSpec(spec)} for its leader`);
+    if (target === undefined) throw new Error(`cannot query ${nameOfSpec(spec)} for its leader`);
     return await resolveLeader(fault, target, nodes);
   } catch (error) {
-    throw new UserError(`${(error as Error).message}.`, 'Name the nodes yourself.');
+    throw new UserError(`${(error as Error).message}.`, 'Specify the nodes explicitly.');
   }
 }
 
-/** Ends faults of a kind that strike a node; returns their reports. */
+/** Heals all faults of one kind on a node and returns their reports. */
 export async function relieve(
   holder: HolderClient,
   kind: Fault['kind'],
@@ -100,7 +102,7 @@ export async function relieve(
   return Promise.all(its.map(({ id }) => holder.call('undo', { id })));
 }
 
-/** What a fault did, in words: `118 frames lost, 2 connections refused`. */
+/** Describes a fault's effect, such as `118 frames lost, 2 connections refused`. */
 export function effectText({ counters }: Pick<FaultReport, 'counters'>): string {
   const { epochBefore, epochAfter, ...rest } = counters;
   const words = Object.entries(rest)
@@ -108,15 +110,15 @@ export function effectText({ counters }: Pick<FaultReport, 'counters'>): string 
     .map(([name, count]) => `${count.toLocaleString('en-US')} ${WORDS[name] ?? name}`);
   if (epochBefore !== undefined && epochAfter !== undefined)
     words.push(`epoch ${epochBefore} → ${epochAfter}`);
-  return words.length === 0 ? 'nothing was struck by it' : words.join(', ');
+  return words.length === 0 ? 'no effect' : words.join(', ');
 }
 
 const WORDS: Readonly<Record<string, string>> = {
   framesLost: 'frames lost',
   packetsDelayed: 'packets delayed',
-  packetsReordered: 'packets overtaken',
-  packetsDuplicated: 'packets sent twice',
-  packetsDiscarded: 'packets too many for a queue',
+  packetsReordered: 'packets reordered',
+  packetsDuplicated: 'packets duplicated',
+  packetsDiscarded: 'packets dropped by a full queue',
   packetsPassed: 'packets passed',
   packetsExposed: 'packets exposed',
   timesThrottled: 'times throttled',
@@ -130,20 +132,20 @@ const WORDS: Readonly<Record<string, string>> = {
   messagesReordered: 'messages reordered',
   packets: 'packets dropped',
   bytes: 'bytes dropped',
-  stoppedMs: 'ms stopped',
-  clockMovedUs: 'µs off true time',
-  wallMovedMs: 'ms off the time of day',
+  stoppedMs: 'ms paused',
+  clockMovedUs: 'µs of clock skew',
+  wallMovedMs: 'ms of wall clock skew',
   writesFailed: 'writes failed',
   syncsFailed: 'fsyncs failed',
   syncsDelayed: 'fsyncs delayed',
   delayedMs: 'ms of delay',
-  died: 'ended by it',
+  died: 'crashed',
   killed: 'killed',
-  restarted: 'started again',
-  spared: 'spared, as nobody else held the data',
+  restarted: 'restarted',
+  spared: 'spared because no other node had the data',
   left: 'left',
   joined: 'joined',
   replaced: 'replaced',
-  returned: 'came back',
-  dismissed: 'left again',
+  returned: 'rejoined',
+  dismissed: 'removed again',
 };

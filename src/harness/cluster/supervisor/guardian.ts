@@ -1,12 +1,12 @@
 /**
- * The last line of defence: a shell that does nothing but wait for this process to end, and then
- * kills the process groups that it was told of. It covers what a SIGKILL of the holder would leave:
- * programs that do not watch their stdin, and programs that are stopped by a fault.
+ * The last resort for cleaning up a cluster. A shell waits for this process to exit and then kills the registered
+ * process groups. It covers what a SIGKILL of the supervisor would leave behind: processes that do not watch their
+ * stdin, and processes paused by a fault.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import type { OnGroup } from '../testbed/spawn-group.ts';
 
-/** Keeps a list of groups; at the end of its input kills those still on it. Plain POSIX shell. */
+/** A POSIX shell script that maintains a list of process groups and kills those still listed when its input closes. */
 const SCRIPT = `
 trap '' HUP INT TERM
 groups=
@@ -36,12 +36,12 @@ export class Guardian {
     this.#shell.unref();
   }
 
-  /** Puts a process group on the list, or takes it off. */
+  /** Registers or unregisters a process group. */
   readonly group: OnGroup = (pid, alive) => {
     this.#shell.stdin?.write(`${alive ? 'add' : 'drop'} ${pid}\n`);
   };
 
-  /** Ends the shell; what is still on the list is killed. */
+  /** Stops the shell, which kills any groups that are still registered. */
   close(): void {
     this.#shell.stdin?.end();
   }

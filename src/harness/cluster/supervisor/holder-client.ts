@@ -1,4 +1,4 @@
-/** Finds, starts and calls holders, and removes what dead ones left. */
+/** Finds, starts and calls supervisors, and cleans up after crashed ones. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import {
   closeSync,
@@ -21,14 +21,14 @@ import { removeClusterDirectory } from '../state/data-directory.ts';
 import { clusterDir, clusterNames, FILES, makeStateRoot } from '../state/state-folder.ts';
 import type { ControlCalls, Description, HolderConfig } from './holder-config.ts';
 
-/** A folder without a listener that is younger than this belongs to a holder that is starting. */
+/** A directory younger than this that has no listener belongs to a supervisor that is still starting. */
 const YOUNG_MS = 2_000;
 const START_WITHIN_MS = 30_000;
-/** How many of the last lines of a log are shown. */
+/** The number of log lines that are shown after a crash. */
 const LAST_WORDS = 20;
 
 export class HolderClient extends Rpc<ControlCalls> {
-  /** Name of the cluster. */
+  /** The cluster name. */
   readonly name: string;
 
   constructor(name: string, socket: Socket) {
@@ -37,7 +37,7 @@ export class HolderClient extends Rpc<ControlCalls> {
   }
 }
 
-/** The holder of a running cluster; undefined: there is none. What a dead one left is removed. */
+/** Connects to a cluster's supervisor, if it is running. The leftovers of a crashed supervisor are removed. */
 export async function findHolder(name: string): Promise<HolderClient | undefined> {
   const dir = clusterDir(name);
   for (;;) {
@@ -48,26 +48,26 @@ export async function findHolder(name: string): Promise<HolderClient | undefined
     if (age > YOUNG_MS) break;
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
-  // HERMES_STATE may name a folder that holds other things too: those are not ours to remove.
+  // HERMES_STATE may contain unrelated directories, which must not be removed.
   if (!isClusters(dir)) return undefined;
   removeClusterDirectory(dir);
   return undefined;
 }
 
-/** The holder of a running cluster. Throws a `UserError` that says which clusters there are. */
+/** Connects to a cluster's supervisor. If it is not running, throws a `UserError` that lists the running clusters. */
 export async function holderOf(name: string): Promise<HolderClient> {
   const holder = await findHolder(name);
   if (holder !== undefined) return holder;
   const others = (await listClusters()).map((cluster) => cluster.name);
   throw new UserError(
-    `there is no cluster "${name}".`,
+    `no cluster named "${name}" is running.`,
     others.length === 0
-      ? 'Start one: hermes cluster up'
+      ? 'Start one with: hermes cluster up'
       : `Running: ${others.join(', ')} (choose with --name).`,
   );
 }
 
-/** Every running cluster. Removes what dead holders left. */
+/** Returns every running cluster, and cleans up after crashed supervisors. */
 export async function listClusters(): Promise<Description[]> {
   const found = await Promise.all(
     clusterNames().map(async (name) => {
@@ -80,22 +80,22 @@ export async function listClusters(): Promise<Description[]> {
   return found.filter((description) => description !== undefined);
 }
 
-/** A holder that this process started. */
+/** A supervisor that this process started. */
 export interface OwnHolder {
   readonly client: HolderClient;
-  /** Closes its stdin: the holder then ends, unless it was told to keep the cluster. */
+  /** Closes the supervisor's stdin, which makes it exit unless `keep` was called. */
   end(): void;
-  /** Closes its stdin and lets this process end before the holder does. Call `keep` first. */
+  /** Closes the supervisor's stdin and lets this process exit first. Call `keep` before this. */
   release(): void;
-  /** Resolves when its process has ended, with how: ` (SIGKILL)`, or nothing after a clean end. */
+  /** Resolves when the supervisor exits, with a suffix such as ` (SIGKILL)`, or an empty string after a clean exit. */
   readonly gone: Promise<string>;
-  /** The last lines of its log, if that still exists. */
+  /** Returns the last lines of the supervisor's log, if it still exists. */
   lastWords(): readonly string[];
 }
 
 /**
- * Starts a holder, which ends when this process does. Throws a `UserError` if a cluster of this name
- * is running, an `Error` with the end of the holder's log if it does not start.
+ * Starts a supervisor that exits with this process. Throws a `UserError` if a cluster of this name is running, or an
+ * `Error` with the supervisor's log if it fails to start.
  */
 export async function startHolder(config: HolderConfig): Promise<OwnHolder> {
   makeStateRoot();
@@ -106,8 +106,8 @@ export async function startHolder(config: HolderConfig): Promise<OwnHolder> {
   }
   if (!removeEmpty(config.dir))
     throw new UserError(
-      `${config.dir} is in the way: a folder that is no cluster's.`,
-      'Choose another name for the cluster, or another place for clusters with HERMES_STATE.',
+      `${config.dir} already exists and does not belong to a cluster.`,
+      'Choose another cluster name, or set HERMES_STATE to another directory.',
     );
   const entry = fileURLToPath(new URL(`./main${extname(import.meta.url)}`, import.meta.url));
   if (!config.logDir.startsWith(config.dir)) makeFolder(config.logDir);
@@ -129,7 +129,8 @@ export async function startHolder(config: HolderConfig): Promise<OwnHolder> {
   try {
     await firstWord(child, config.name, logFile);
     const socket = await dial(FILES.control(config.dir));
-    if (socket === undefined) throw new Error('the holder does not answer on its control socket');
+    if (socket === undefined)
+      throw new Error('the supervisor is not listening on its control socket');
     renameSync(logFile, FILES.holderLog(config.dir));
     return {
       client: new HolderClient(config.name, socket),
@@ -145,7 +146,7 @@ export async function startHolder(config: HolderConfig): Promise<OwnHolder> {
   }
 }
 
-/** The last lines of a holder's log; empty: it wrote nothing, or its folder is gone. */
+/** Returns the last lines of a supervisor's log, or none if the log is missing. */
 export function lastWordsOf(name: string): readonly string[] {
   try {
     const lines = readFileSync(FILES.holderLog(clusterDir(name)), 'utf8').split('\n');
@@ -162,16 +163,16 @@ function letGo(child: ChildProcess): void {
   child.unref();
 }
 
-/** Waits for the line with which a holder says that it listens. */
+/** Waits for the line in which the supervisor reports that it is listening. */
 async function firstWord(child: ChildProcess, name: string, logFile: string): Promise<void> {
   const said = await new Promise<{ listening?: boolean; error?: string }>((resolve) => {
     const fail = (error: string): void => resolve({ error });
     const timer = setTimeout(
-      () => fail(`it was not up within ${START_WITHIN_MS / 1000} s`),
+      () => fail(`it was not ready within ${START_WITHIN_MS / 1000} s`),
       START_WITHIN_MS,
     );
     child.once('error', (error) => fail(error.message));
-    child.once('exit', (code, signal) => fail(`it ended (${signal ?? `code ${code}`})`));
+    child.once('exit', (code, signal) => fail(`it exited (${signal ?? `code ${code}`})`));
     const lines = createInterface({ input: child.stdout as NonNullable<ChildProcess['stdout']> });
     lines.once('line', (line) => {
       clearTimeout(timer);
@@ -182,7 +183,7 @@ async function firstWord(child: ChildProcess, name: string, logFile: string): Pr
   if (said.error === 'EEXIST') throw nameTaken(name);
   const log = readFileSync(logFile, 'utf8').trim();
   throw new Error(
-    `the holder of the cluster did not start: ${said.error}${log === '' ? '' : `; it said: ${log}`}`,
+    `the cluster's supervisor did not start: ${said.error}${log === '' ? '' : `; its log says: ${log}`}`,
   );
 }
 
@@ -190,7 +191,7 @@ function nameTaken(name: string): UserError {
   const named = name === 'default' ? '' : ` --name ${name}`;
   return new UserError(
     `a cluster "${name}" is already running.`,
-    `Look at it: hermes cluster status${named}. Stop it: hermes cluster down${named}. Another one beside it: --name OTHER.`,
+    `To inspect it: hermes cluster status${named}. To stop it: hermes cluster down${named}. To start a second one, use --name OTHER.`,
   );
 }
 
@@ -202,12 +203,12 @@ function dial(path: string): Promise<Socket | undefined> {
   });
 }
 
-/** True: a holder worked in this folder. It made one of these files first of all. */
+/** Returns whether a supervisor used this directory. One of these files is the first that it creates. */
 function isClusters(dir: string): boolean {
   return existsSync(FILES.control(dir)) || existsSync(FILES.holderLog(dir));
 }
 
-/** False: something is in the folder. */
+/** Removes the directory if it is empty. Returns false if it is not. */
 function removeEmpty(dir: string): boolean {
   try {
     rmdirSync(dir);
@@ -217,7 +218,7 @@ function removeEmpty(dir: string): boolean {
   return true;
 }
 
-/** Age of the folder; undefined: there is none. */
+/** Returns the age of the directory, or undefined if it does not exist. */
 function ageMs(dir: string): number | undefined {
   try {
     return Date.now() - statSync(dir).ctimeMs;

@@ -1,4 +1,4 @@
-/** The configuration of a holder, its description of the cluster, and the calls on its control socket. */
+/** Defines a supervisor's configuration, its description of the cluster and the calls on its control socket. */
 import type { NodeName } from '../../../base/operation.ts';
 import type { Fault, FaultReport } from '../../nemesis/fault.ts';
 import type { Capabilities, NodeInfo } from '../../target.ts';
@@ -7,25 +7,28 @@ import type { Privilege } from '../netns/unshare.ts';
 import type { TestbedConfig, TestbedNode, Programs } from '../testbed/testbed.ts';
 import type { TargetSecret, TargetSpec } from '../../target/target-spec.ts';
 
-/** The first line on a holder's stdin. When stdin ends, the holder cleans up and ends, unless `keep` was called. */
+/**
+ * The first line on a supervisor's stdin. When stdin closes, the supervisor cleans up and exits, unless `keep` was
+ * called.
+ */
 export interface HolderConfig extends Omit<TestbedConfig, 'clientPorts'> {
   readonly name: string;
-  /** First client port of the block; null: the holder finds one. */
+  /** The base of the client port block, or null to let the supervisor find one. */
   readonly basePort: number | null;
-  /** How many blocks of ports to skip when the holder finds one, since others may be about to take them. */
+  /** The number of port blocks to skip while searching, because other clusters may be about to take them. */
   readonly skipBlocks: number;
   readonly capabilities: Capabilities;
-  /** netns: who makes the namespaces. */
+  /** The privilege with which the netns runtime creates namespaces. */
   readonly privilege?: Privilege | undefined;
-  /** docker: which engine and image. */
+  /** The engine and image of the Docker runtime. */
   readonly docker?: DockerConfig;
-  /** How to make the target again: for commands that come later, and for the holder's own use. */
+  /** Describes how the supervisor and later commands can reload the target. */
   readonly target: TargetSpec;
-  /** What else the holder needs to start the programs of later nodes. It does not pass this on to anybody. */
+  /** The secret that the supervisor needs to start additional nodes. It is never disclosed. */
   readonly secret?: TargetSecret | undefined;
 }
 
-/** A holder's description of its cluster (`describe`). */
+/** A supervisor's description of its cluster, as returned by `describe`. */
 export interface Description {
   readonly name: string;
   readonly runtime: HolderConfig['runtime'];
@@ -35,47 +38,47 @@ export interface Description {
   readonly dir: string;
   readonly logDir: string;
   readonly pid: number;
-  /** Wall clock, ms since 1970. */
+  /** The start time in milliseconds since the Unix epoch. */
   readonly startedAt: number;
-  /** True: it stays when the process that started it ends. */
+  /** Whether the cluster outlives the process that started it. */
   readonly kept: boolean;
   readonly basePort: number;
   readonly nodes: readonly (NodeInfo & TestbedNode)[];
-  /** The nodes with which the cluster began. Some may have been replaced since. */
+  /** The initial members, including any that were replaced since. */
   readonly founders: readonly NodeName[];
-  /** Nodes that have left, and whose program was then ended. */
+  /** The nodes that left the cluster and whose process was then stopped. */
   readonly left: readonly NodeName[];
   readonly faults: readonly Fault[];
 }
 
-/** Calls on the control socket: arguments and answers. */
+/** The calls on the control socket, with their arguments and results. */
 export interface ControlCalls {
   describe: { args: Record<never, never>; result: Description };
-  /** Makes the network. Once, by the process that started the holder. */
+  /** Creates the network. The process that started the supervisor calls this once. */
   prepare: { args: Record<never, never>; result: readonly NodeInfo[] };
   start: { args: { programs: Readonly<Record<NodeName, Programs>> }; result: void };
   keep: { args: Record<never, never>; result: void };
-  /** If its id is 0, the holder gives the fault an id, which is in the report. */
+  /** Injects a fault. If its id is 0, the supervisor assigns one and returns it in the report. */
   inject: { args: { fault: Fault }; result: FaultReport };
   undo: { args: { id: number }; result: FaultReport };
-  /** Starts the program of a node again, on its old data. False: it runs. */
+  /** Restarts a node with its existing data. Returns false if it is already running. */
   restart: { args: { node: NodeName }; result: boolean };
-  /** Makes a brand-new node and starts its program. */
+  /** Creates and starts a new node. */
   add: { args: Record<never, never>; result: NodeInfo };
-  /** Ends a node for good, and removes all that it has. */
+  /** Stops a node permanently and removes its resources and data. */
   remove: { args: { node: NodeName }; result: void };
-  /** Ends the program of a node that has left; `restart` starts it again. */
+  /** Stops the process of a node that has left. `restart` starts it again. */
   retire: { args: { node: NodeName }; result: void };
-  /** Starts a node again on an empty data folder, as if it had lost its disk. */
+  /** Restarts a node with an empty data directory, as if it had lost its disk. */
   wipe: { args: { node: NodeName }; result: void };
-  /** Ends all programs, empties all data folders, and starts the nodes as a new cluster. */
+  /** Stops all nodes, empties their data directories and starts them as a new cluster. */
   refound: { args: Record<never, never>; result: readonly NodeInfo[] };
-  /** From now on this connection gets the cluster's events. */
+  /** Subscribes this connection to the cluster's events. */
   events: { args: Record<never, never>; result: void };
   down: { args: Record<never, never>; result: { left: readonly string[] } };
 }
 
-/** True: the holder itself listens on the nodes' client ports, and forwards to the nodes. */
+/** Returns whether the supervisor listens on the client ports itself and forwards connections to the nodes. */
 export function hasDoors({ runtime, hosts }: Pick<HolderConfig, 'runtime' | 'hosts'>): boolean {
   return runtime !== 'process' || hosts !== undefined;
 }

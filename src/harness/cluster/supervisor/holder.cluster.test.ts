@@ -26,7 +26,7 @@ afterEach(async () => {
 });
 afterAll(() => state.remove());
 
-/** Opens a cluster in a process of its own, with n2 paused. */
+/** Starts a cluster from a separate process and pauses n2. */
 async function tool(kind: string, name: string, keep: 'keep' | 'own'): Promise<ChildProcess> {
   const entry = fileURLToPath(new URL('../tool.case.ts', import.meta.url));
   const child = spawn(process.execPath, [entry, kind, name, keep], {
@@ -62,8 +62,8 @@ async function open(
 const trouble = await noNetns();
 const kinds: RuntimeName[] = trouble === undefined ? ['process', 'netns'] : ['process'];
 
-describe.each(kinds)('%s: when somebody is killed', (kind) => {
-  test('SIGKILL of the tool leaves nothing, though a node is stopped', async () => {
+describe.each(kinds)('%s: cleanup after a kill', (kind) => {
+  test('leaves nothing after a SIGKILL of the CLI, even with a paused node', async () => {
     const child = await tool(kind, 'killed', 'own');
     expect(clusterNames()).toEqual(['killed']);
     expect(processesOf(state.root).length).toBeGreaterThan(4);
@@ -73,7 +73,7 @@ describe.each(kinds)('%s: when somebody is killed', (kind) => {
     expect(await downAll()).toEqual([]);
   });
 
-  test('SIGKILL of the holder leaves nothing, though a node is stopped', async () => {
+  test('leaves nothing after a SIGKILL of the supervisor, even with a paused node', async () => {
     const child = await tool(kind, 'orphan', 'keep');
     const holder = await holderOf('orphan');
     const { pid } = await holder.call('describe', {});
@@ -84,13 +84,13 @@ describe.each(kinds)('%s: when somebody is killed', (kind) => {
     expect(await eventually(() => clusterNames().length === 0, 3_000)).toBe(true);
   });
 
-  test('a cluster that is kept outlives the tool, until it is taken down', async () => {
+  test('keeps a detached cluster running after the CLI exits, until it is stopped', async () => {
     const child = await tool(kind, 'kept', 'keep');
     child.kill('SIGKILL');
     await new Promise((resolve) => setTimeout(resolve, 300));
     const [cluster] = await listClusters();
     expect(cluster).toMatchObject({ name: 'kept', runtime: kind, kept: true });
-    // The fault was part of the tool's schedule and ended with it.
+    // The fault belonged to the CLI's schedule, so it was healed when the CLI exited.
     expect(cluster?.nodes.map(({ state: now }) => now)).toEqual(['running', 'running', 'running']);
     expect(cluster?.faults).toEqual([]);
     expect(await downOne('kept')).toEqual({ name: 'kept', left: [] });
@@ -98,8 +98,8 @@ describe.each(kinds)('%s: when somebody is killed', (kind) => {
   });
 });
 
-describe('a holder', () => {
-  test('answers garbage on its control socket by closing that connection', async () => {
+describe('supervisor', () => {
+  test('closes a control connection that sends malformed input', async () => {
     const system = await open('garbage');
     const path = FILES.control(clusterDir('garbage'));
     const say = (text: string): Promise<string> =>
@@ -111,17 +111,17 @@ describe('a holder', () => {
         socket.on('error', () => {});
         socket.on('close', () => resolve(answer));
       });
-    expect(await say('GET / HTTP/1.1\r\n\r\n')).toMatch(/not a line of JSON/);
-    expect(await say('{"op":"down"}\n')).toMatch(/needs an id/);
-    expect(await say('[]\n')).toMatch(/needs an id/);
+    expect(await say('GET / HTTP/1.1\r\n\r\n')).toMatch(/invalid JSON line/);
+    expect(await say('{"op":"down"}\n')).toMatch(/has no id/);
+    expect(await say('[]\n')).toMatch(/has no id/);
     expect(await say('x'.repeat(5 * 1024 * 1024))).toBe('');
     const holder = await holderOf('garbage');
     const call = holder.call as (op: string, args: unknown) => Promise<unknown>;
     const bound = call.bind(holder);
-    await expect(bound('fly', {})).rejects.toThrow(/knows no "fly"/);
+    await expect(bound('fly', {})).rejects.toThrow(/does not support the call "fly"/);
     await expect(bound('prepare', {})).rejects.toThrow(/already/);
     for (const fault of [undefined, null, 7, {}, { id: 1, kind: 'meteor', nodes: [], links: [] }])
-      await expect(bound('inject', { fault })).rejects.toThrow(/not a fault/);
+      await expect(bound('inject', { fault })).rejects.toThrow(/malformed fault/);
     await expect(bound('restart', { node: 'n9' })).resolves.toBe(false);
     holder.close();
     const status = await new Promise((done) => system.status('n1', done));
@@ -129,7 +129,7 @@ describe('a holder', () => {
     await system.stop();
   });
 
-  test('writes a fault down before it is applied, and forgets it when it is undone', async () => {
+  test('persists a fault before injecting it and removes the record on heal', async () => {
     const system = await open('faults');
     const file = FILES.faults(clusterDir('faults'));
     const written = (): Fault[] => JSON.parse(readFileSync(file, 'utf8')) as Fault[];
@@ -150,7 +150,7 @@ describe('a holder', () => {
     await system.stop();
   });
 
-  test('keeps a fault by hand when who asked for it is gone', async () => {
+  test('keeps a manual fault active after its caller disconnects', async () => {
     const system = await open('by-hand');
     const holder = await holderOf('by-hand');
     const report = await inflict(holder, lastingFault({ kind: 'pause', nodes: ['n1'] }));
@@ -162,7 +162,7 @@ describe('a holder', () => {
     await system.stop();
   });
 
-  test('serves others beside the one that started it; their faults end with them', async () => {
+  test('serves additional clients and heals their scheduled faults when they disconnect', async () => {
     const system = await open('shared');
     const guest = await attachCluster('shared', echo);
     expect(guest.nodes).toEqual(system.nodes);
@@ -188,7 +188,7 @@ describe('a holder', () => {
     await system.stop();
   });
 
-  test('gives way to a running one of its name, and takes the place of a dead one', async () => {
+  test('does not start if its name is in use, and replaces a crashed supervisor', async () => {
     const system = await open('twice');
     const second = open('twice');
     await expect(second).rejects.toThrow(UserError);
@@ -204,12 +204,12 @@ describe('a holder', () => {
     expect(existsSync(dir)).toBe(false);
   });
 
-  test('leaves alone what is no cluster, and does not begin in it', async () => {
+  test('neither removes nor uses an unrelated directory', async () => {
     const work = join(clusterDir('mine'), 'work');
     mkdirSync(work, { recursive: true });
     await new Promise((resolve) => setTimeout(resolve, 2_100));
     expect(await listClusters()).toEqual([]);
-    await expect(open('mine')).rejects.toThrow("is in the way: a folder that is no cluster's");
+    await expect(open('mine')).rejects.toThrow('already exists and does not belong to a cluster');
     await downAll();
     expect(existsSync(work)).toBe(true);
     rmSync(work, { recursive: true });
@@ -217,19 +217,19 @@ describe('a holder', () => {
   });
 });
 
-describe('opening a cluster', () => {
-  test('names the port that is taken, and who has it', async () => {
+describe('starting a cluster', () => {
+  test('reports a port in use and its owner', async () => {
     const server = createServer();
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const { port } = server.address() as { port: number };
     const failed = open('busy', echo, port - 2);
     await expect(failed).rejects.toThrow(UserError);
-    await expect(failed).rejects.toThrow(`port ${port} is taken by another program`);
+    await expect(failed).rejects.toThrow(`port ${port} is in use by another process`);
     if (process.platform === 'linux') await expect(failed).rejects.toThrow(`(pid ${process.pid},`);
     server.close();
   });
 
-  test('says what a program said that ended before it was ready', async () => {
+  test('reports the log of a node that exits before it is ready', async () => {
     const broken: Target = {
       ...echo,
       program: () => ({
@@ -238,18 +238,18 @@ describe('opening a cluster', () => {
       }),
     };
     const failed = open('broken', broken);
-    await expect(failed).rejects.toThrow(/n\d ended before it was ready \(code 3\)/);
+    await expect(failed).rejects.toThrow(/n\d exited before it was ready \(code 3\)/);
     await expect(failed).rejects.toMatchObject({ hint: 'no such protocol' });
     expect(clusterNames()).toEqual([]);
   });
 
-  test('says which program cannot be started', async () => {
+  test('reports a program that cannot be started', async () => {
     const missing: Target = { ...echo, program: () => ({ command: '/no/such', args: [] }) };
     await expect(open('missing', missing)).rejects.toThrow(/n\d cannot be started: .*ENOENT/);
     expect(clusterNames()).toEqual([]);
   });
 
-  test('cleans up when its caller gives up', async () => {
+  test('cleans up when the caller aborts', async () => {
     const silent: Target = { ...echo, ready: () => Promise.reject(new Error('still asleep')) };
     const abort = new AbortController();
     const failed = open('given-up', silent, undefined, abort.signal);

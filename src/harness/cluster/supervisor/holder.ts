@@ -1,6 +1,6 @@
 /**
- * The holder of a cluster: one detached process that owns everything the cluster consists of, and
- * that every command talks to on its control socket. When it ends, nothing of the cluster is left.
+ * The supervisor of a cluster: a detached process that owns all of the cluster's resources and serves commands on a
+ * control socket. When it exits, nothing of the cluster remains.
  */
 import { createServer, type Server } from 'node:net';
 import type { NodeName, NodeStatus } from '../../../base/operation.ts';
@@ -30,7 +30,6 @@ import {
 import { ProgramFaults } from './program-faults.ts';
 import { StandingFaults } from './standing-faults.ts';
 
-/** How long a node may take to report its status, in ms. */
 const STATUS_WITHIN_MS = 200;
 
 export class Holder {
@@ -72,7 +71,7 @@ export class Holder {
     this.#faults = new StandingFaults(engine, FILES.faults(config.dir), this.#stopping.signal);
   }
 
-  /** True: the cluster stays when the process that started it ends. */
+  /** Whether the cluster outlives the process that started it. */
   get kept(): boolean {
     return this.#kept;
   }
@@ -81,7 +80,7 @@ export class Holder {
   async listen(): Promise<void> {
     const server = createServer((socket) => {
       const rpc: Rpc = new Rpc(socket, socket, (op, args) => answer(op, args));
-      const answer = handlerOf('a holder', this.#answers(rpc));
+      const answer = handlerOf('the supervisor', this.#answers(rpc));
       void rpc.closed.then(() => {
         this.#listeners.delete(rpc);
         this.#faults.runGone(rpc).catch(() => {});
@@ -94,7 +93,10 @@ export class Holder {
     });
   }
 
-  /** Ends the cluster and removes its folder. Idempotent. Returns what could not be removed. */
+  /**
+   * Stops the cluster, removes its directory and returns whatever could not be removed. It is safe to call this more
+   * than once.
+   */
   stop(): Promise<readonly string[]> {
     this.#stopped ??= this.#stop();
     return this.#stopped;
@@ -147,14 +149,14 @@ export class Holder {
     return this.#nodes as ClusterNodes;
   }
 
-  /** The target of this cluster, able to start further programs. */
+  /** Loads the cluster's target, with the secret that is needed to start more nodes. */
   #makeTarget(): Promise<Target> {
     const { target: spec, secret } = this.#config;
     this.#target ??= targetOfSpec(spec, secret).then((target) => {
       if (target !== undefined) return target;
       throw new UserError(
-        `the holder of the cluster cannot make the system ${nameOfSpec(spec)} again.`,
-        'It can where the system is a file of its own (--target ./target.ts).',
+        `the cluster's supervisor cannot reload the target ${nameOfSpec(spec)}.`,
+        'Define the target in its own file and pass that file (--target ./target.ts).',
       );
     });
     return this.#target;
@@ -162,7 +164,7 @@ export class Holder {
 
   async #refound(): Promise<readonly NodeInfo[]> {
     const nodes = this.#members();
-    // Made without the old secret, so that it has nothing in common with what is left of the old cluster.
+    // The target is loaded without the old secret, so that leftovers of the old cluster cannot join the new one.
     const target = await targetOfSpec(this.#config.target);
     if (target === undefined) await this.#makeTarget();
     this.#target = Promise.resolve(target as Target);
@@ -195,7 +197,7 @@ export class Holder {
   }
 
   async #prepare(): Promise<readonly NodeInfo[]> {
-    if (this.#testbed !== undefined) throw new Error('the network was made already');
+    if (this.#testbed !== undefined) throw new Error('the network has already been created');
     const { secret: _, ...config } = this.#config;
     const count = portsInAll(config.nodes.length, config.ports);
     this.#ports = await takePorts(config.basePort ?? undefined, count, config.skipBlocks);
@@ -230,7 +232,7 @@ export class Holder {
 
   async #start(programs: Readonly<Record<NodeName, Programs>>): Promise<void> {
     const testbed = this.#running();
-    // Plain processes listen on these ports themselves.
+    // Plain processes bind these ports themselves.
     if (!hasDoors(this.#config) && this.#ports !== undefined) await freePortsAgain(this.#ports);
     await Promise.all(
       this.#members().infos.map(({ name }) => {
@@ -246,7 +248,7 @@ export class Holder {
     return states.some((each) => each.node === node && each.state === 'down');
   }
 
-  /** The statuses of the nodes that answer; undefined: the target reports none. */
+  /** Returns the statuses of the nodes that respond, or undefined if the target does not report any. */
   async #statuses(): Promise<readonly NodeStatus[] | undefined> {
     const target = await this.#makeTarget().catch(() => undefined);
     if (target?.status === undefined) return undefined;
@@ -258,7 +260,7 @@ export class Holder {
 
   async #down(): Promise<{ left: readonly string[] }> {
     const left = await this.stop();
-    // After a moment, so that the answer is sent first.
+    // The exit is delayed so that the response is sent first.
     setTimeout(() => process.exit(0), 20);
     return { left };
   }

@@ -1,7 +1,7 @@
 /**
- * Entry of a holder. The first line of stdin is a `HolderConfig`. When stdin ends, the process that started the
- * holder is gone; the holder then cleans up and ends, unless it was told to keep the cluster. One line on stdout says
- * that it listens, or why not.
+ * The entry point of a supervisor. The first line of stdin is a `SupervisorConfig`. When stdin closes, the parent
+ * process is gone, so the supervisor cleans up and exits unless the cluster was detached. It prints one line on stdout
+ * to report that it is listening, or why it failed.
  */
 import { mkdirSync } from 'node:fs';
 import { createInterface } from 'node:readline';
@@ -14,7 +14,7 @@ process.stdout.on('error', () => {});
 
 async function begin(config: HolderConfig): Promise<void> {
   try {
-    // Fails if the folder is there: two holders never share a name.
+    // This fails if the directory exists, which ensures that two supervisors never share a name.
     mkdirSync(config.dir, { mode: 0o700 });
   } catch (error) {
     say({ error: (error as NodeJS.ErrnoException).code ?? String(error) });
@@ -24,7 +24,7 @@ async function begin(config: HolderConfig): Promise<void> {
   const end = (code: number) => (): void =>
     void holder.stop().then(
       () => process.exit(code),
-      // Not thrown again: it would be caught below and end up here again, without end.
+      // Rethrowing would trigger the handler below and loop forever.
       (error: Error) => {
         process.stderr.write(`${error.stack ?? error.message}\n`);
         process.exit(1);

@@ -14,7 +14,7 @@ const info = (name: NodeName): NodeInfo => ({
   peers: [],
 });
 
-/** Begins a fault; returns what was measured. */
+/** Injects a fault and returns its counters. */
 function on(
   program: ProgramFaults,
   id: number,
@@ -26,7 +26,9 @@ function on(
   return program.disturb(fault, nodes);
 }
 
-/** Two nodes with fault points; those in `down` do not run, those in `deaf` do not answer. */
+/**
+ * Creates two nodes with fault injection points. Nodes in `down` are not running, and nodes in `deaf` do not respond.
+ */
 function lab() {
   const down = new Set<NodeName>();
   const deaf = new Set<NodeName>();
@@ -67,15 +69,15 @@ const until = async (is: () => boolean): Promise<void> => {
   }
 };
 
-describe('a fault inside programs', () => {
-  test('is applied to each, measured, and undone; the farthest a clock went counts', async () => {
+describe('an in-process fault', () => {
+  test('is applied, measured and healed on each node, and reports the largest clock skew', async () => {
     const { program, log } = lab();
     expect(await on(program, 1, 'clock', 'n1', 'n2')).toEqual({ clockMovedUs: 400 });
     expect(await program.mend(1)).toEqual({ clockMovedUs: 700 });
     expect(log.sort()).toEqual(['apply 1 n1', 'apply 1 n2', 'undo 1 n1', 'undo 1 n2']);
   });
 
-  test('strikes a node that is down or starting as soon as it answers', async () => {
+  test('is applied to a down or starting node as soon as it responds', async () => {
     const { program, down, deaf, log } = lab();
     down.add('n1');
     deaf.add('n2');
@@ -89,7 +91,7 @@ describe('a fault inside programs', () => {
     await program.mend(1);
   });
 
-  test('whose connection breaks while the node dies is applied when it is back', async () => {
+  test('is applied after the restart if the node dies during injection', async () => {
     const { program, deaf, log } = lab();
     deaf.add('n1');
     await Promise.all([
@@ -101,7 +103,7 @@ describe('a fault inside programs', () => {
     await program.mend(1);
   });
 
-  test('that is undone leaves another one of its kind on', async () => {
+  test('leaves another fault of its kind active when it is healed', async () => {
     const { program, log } = lab();
     await on(program, 1, 'clock', 'n1');
     await on(program, 2, 'clock', 'n1');
@@ -109,16 +111,16 @@ describe('a fault inside programs', () => {
     expect(log).toEqual(['apply 1 n1', 'apply 2 n1', 'undo 1 n1', 'apply 2 n1']);
   });
 
-  test('is an error where the target has no way in', async () => {
+  test('fails if the target has no injection points', async () => {
     const { program, bare } = lab();
     bare();
-    const said = 'the program of mine has no fault points';
+    const said = 'mine has no fault injection points';
     await expect(on(program, 1, 'disk', 'n1')).rejects.toThrow(said);
   });
 });
 
-describe('a node that ended because its disk failed', () => {
-  test('has felt the fault, and is started again at its end', async () => {
+describe('a node that crashed because of a disk fault', () => {
+  test('counts as affected and is restarted when the fault is healed', async () => {
     const { program, down, log } = lab();
     await on(program, 1, 'disk', 'n1');
     down.add('n1');
@@ -127,7 +129,7 @@ describe('a node that ended because its disk failed', () => {
     expect(log.at(-1)).toBe('start n1');
   });
 
-  test('is known to have ended though its engine tells of it late', async () => {
+  test('is recognized as crashed even if the engine reports the exit late', async () => {
     const { program, down, deaf, log } = lab();
     await on(program, 1, 'disk', 'n1');
     deaf.add('n1');
@@ -149,7 +151,7 @@ describe('a node that ended because its disk failed', () => {
     expect(log).not.toContain('start n1');
   });
 
-  test('is no such node when somebody else took it down', async () => {
+  test('is not confused with a node that something else stopped', async () => {
     const { program, down, log } = lab();
     await on(program, 1, 'disk', 'n1');
     down.add('n1');
@@ -158,7 +160,7 @@ describe('a node that ended because its disk failed', () => {
   });
 });
 
-test('a node that is started again when its fault ends does not get the fault once more', async () => {
+test('does not reapply a fault to the node that is restarted when the fault is healed', async () => {
   const down = new Set<NodeName>();
   const log: string[] = [];
   const did = (word: string) => async (): Promise<Record<string, number>> => {
@@ -174,7 +176,7 @@ test('a node that is started again when its fault ends does not get the fault on
     infos: () => [info('n1')],
     down: async (node) => down.has(node),
     keptDown: () => false,
-    // As a testbed does: it tells of the start before it returns.
+    // Like a real testbed, this reports the start before it returns.
     restart: async (node) => {
       down.delete(node);
       await program.restarted(node);

@@ -1,7 +1,7 @@
 /**
- * Applies faults inside programs (clock, disk) through their target, again if a node starts meanwhile, and undoes
- * them. A node that ended because its disk failed is started again when the fault is over; its end counts as an
- * effect of the fault, not as a crash.
+ * Injects and heals in-process faults (clock and disk) through the target, and reapplies them when a node restarts. A
+ * node that exits because of a disk fault is restarted when the fault is healed, and its exit counts as an effect of
+ * the fault rather than as a crash.
  */
 import type { NodeName } from '../../../base/operation.ts';
 import type { Fault } from '../../nemesis/fault.ts';
@@ -13,21 +13,23 @@ import { until } from './until.ts';
 export interface ProgramReach {
   target(): Promise<Target>;
   infos(): readonly NodeInfo[];
-  /** True: the node has no program that runs. */
+  /** Returns whether the node's process is down. */
   down(node: NodeName): Promise<boolean>;
-  /** True: another fault keeps the node down. */
+  /** Returns whether another fault keeps the node down. */
   keptDown(node: NodeName): boolean;
   restart(node: NodeName): Promise<boolean>;
-  /** Aborted when the cluster is being stopped. */
+  /** Aborts when the cluster is stopping. */
   readonly signal: AbortSignal;
 }
 
-/** How long a node may take to answer, in ms, and how long if it may be starting or paused. */
+/** The response timeout for a running node, and for one that may be starting or paused. */
 const ANSWER_WITHIN_MS = 1_000;
 const START_WITHIN_MS = 8_000;
-/** How long to wait if a node no longer answers and may be ending, in ms. */
+/** How long to wait for an unresponsive node that may be exiting. */
 const END_WITHIN_MS = 1_000;
-/** The same after its disk failed: it probably ends, and a busy container engine reports that late. */
+/**
+ * The same wait after a disk fault. It is longer because an exit is likely and a busy Docker engine reports it late.
+ */
 const DIE_WITHIN_MS = 5_000;
 const AGAIN_MS = 50;
 
@@ -37,9 +39,9 @@ interface Inside {
   readonly fault: Fault;
   readonly nodes: readonly NodeName[];
   readonly counters: Counts;
-  /** Nodes that ended because of the fault. */
+  /** The nodes that exited because of the fault. */
   readonly ended: Set<NodeName>;
-  /** True: the fault is being undone. */
+  /** Whether the fault is being healed. */
   over: boolean;
   done: Promise<void>;
 }
@@ -52,7 +54,7 @@ export class ProgramFaults {
     this.#reach = reach;
   }
 
-  /** Returns what was measured. Rejects if the program supports no faults, or refuses this one. */
+  /** Injects a fault and returns its counters. Rejects if the target has no injection points or rejects this fault. */
   async disturb(asked: Fault, nodes: readonly NodeName[]): Promise<Counts> {
     const fault = { ...asked, nodes };
     const applied: Inside = {
@@ -71,11 +73,11 @@ export class ProgramFaults {
     }
   }
 
-  /** Returns all that was measured. The fault is over even if this rejects. */
+  /** Heals a fault and returns its final counters. The fault is inactive afterwards even if this rejects. */
   async mend(id: number): Promise<Counts> {
     const applied = this.#applied.get(id);
     if (applied === undefined) return {};
-    // Set first, so that a node that is started again below does not get the fault once more.
+    // This is set first, so that the fault is not reapplied to a node that is restarted below.
     applied.over = true;
     await applied.done.catch(() => {});
     try {
@@ -87,13 +89,13 @@ export class ProgramFaults {
     }
   }
 
-  /** Call when a program has ended without having been told to. */
+  /** Must be called when a node exits unexpectedly. */
   exited(node: NodeName): void {
     for (const { fault, nodes, ended } of this.#applied.values())
       if (fault.kind === 'disk' && nodes.includes(node)) ended.add(node);
   }
 
-  /** Call when a node was started again: the faults that are on are applied to it too. */
+  /** Reapplies the active faults to a node that was restarted. */
   async restarted(node: NodeName): Promise<void> {
     const faults = await this.#faults();
     const on = [...this.#applied.values()].filter(
@@ -102,7 +104,7 @@ export class ProgramFaults {
     await Promise.all(
       on.map(async (applied) => {
         const again = this.#untilApplied(applied, node, faults);
-        // Errors go to whoever began the fault. Here it only matters that the work is over.
+        // Errors are reported to the caller that injected the fault. Here, only completion matters.
         applied.done = Promise.allSettled([applied.done, again]).then(() => {});
         await again;
       }),
@@ -112,7 +114,7 @@ export class ProgramFaults {
   async #faults(): Promise<TargetFaults> {
     const target = await this.#reach.target();
     if (target.faults === undefined)
-      throw new Error(`the program of ${target.name} has no fault points`);
+      throw new Error(`${target.name} has no fault injection points`);
     return target.faults;
   }
 
@@ -120,8 +122,7 @@ export class ProgramFaults {
     await Promise.all(
       nodes.map(async (node) => {
         const info = this.#info(node);
-        // A node that is down gets the fault when it is started again; one that does not answer yet, as soon as it
-        // does.
+        // A node that is down gets the fault when it restarts. An unresponsive one gets it as soon as it responds.
         if (await this.#reach.down(node)) return;
         const signal = this.#within(ANSWER_WITHIN_MS);
         try {
@@ -153,10 +154,10 @@ export class ProgramFaults {
         add(counters, said);
         return this.#others(applied, node, faults);
       }
-      // If the node has not ended, it may be paused: the fault is undone as soon as it answers.
+      // If the node has not exited, it may be paused, so the fault is healed as soon as it responds.
       const end = this.#within(fault.kind === 'disk' ? DIE_WITHIN_MS : END_WITHIN_MS);
       if (!(await until(end, AGAIN_MS, () => this.#reach.down(node))))
-        // Whoever is removed meanwhile needs nothing any more.
+        // A node that is removed in the meantime needs no healing.
         return void this.#untilUndone(fault, node, faults).catch(() => {});
     }
     if (fault.kind !== 'disk' || !applied.ended.has(node)) return;
@@ -165,7 +166,7 @@ export class ProgramFaults {
     if (await this.#reach.restart(node)) add(counters, { restarted: 1 });
   }
 
-  /** A program undoes all faults of a kind at once, so those that are still on are applied again. */
+  /** Reapplies the remaining faults of a kind, because a node heals all faults of that kind at once. */
   async #others(over: Inside, node: NodeName, faults: TargetFaults): Promise<void> {
     const on = [...this.#applied.values()].filter(
       (other) =>
@@ -192,7 +193,7 @@ export class ProgramFaults {
   }
 }
 
-/** Adds counters up. Of moves of clocks, the largest counts. */
+/** Adds counters together. For clock skew, the maximum is kept. */
 function add(counters: Counts, more: Readonly<Counts>): void {
   for (const [name, count] of Object.entries(more)) {
     const sofar = counters[name] ?? 0;

@@ -10,13 +10,13 @@ let dir = '';
 beforeEach(() => void (dir = mkdtempSync(join(tmpdir(), 'hermes-faults-'))));
 afterEach(() => rmSync(dir, { recursive: true }));
 
-test('a fault that is on stays so when another run asks for one of the same number', async () => {
+test('keeps an active fault when another run uses the same id', async () => {
   const file = join(dir, 'faults.json');
   const faults = new StandingFaults(new FaultEngine(new Lab()), file, new AbortController().signal);
   const [first, second] = [{}, {}];
   const pause = faultOf(1, { kind: 'pause', nodes: ['n1'] });
   expect(await faults.inject(pause, first)).toMatchObject({ bitten: true });
-  expect(await faults.inject(pause, second)).toMatchObject({ error: 'fault 1 is on already' });
+  expect(await faults.inject(pause, second)).toMatchObject({ error: 'fault 1 is already active' });
   await faults.runGone(second);
   expect(faults.list).toEqual([pause]);
   expect(JSON.parse(readFileSync(file, 'utf8'))).toEqual([pause]);

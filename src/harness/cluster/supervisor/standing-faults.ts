@@ -3,13 +3,13 @@ import { type FaultEngine, refusal } from '../../nemesis/engine.ts';
 import { FAULT_KINDS, type Fault, type FaultReport } from '../../nemesis/fault.ts';
 import { promiseOf } from '../../nemesis/work.ts';
 
-/** How often to try to undo a fault whose run is gone, and the pause between two tries, in ms. */
+/** The attempts to heal a fault whose run has disconnected, and the delay between them. */
 const UNDO_TRIES = 5;
 const UNDO_AGAIN_MS = 500;
-/** Faults that people begin by hand have ids from here on, higher than those of any schedule. */
+/** Manual faults get ids from this number upward, above those of any schedule. */
 const FIRST_BY_HAND = 1_000_001;
 
-/** The faults that are on in a cluster. Those of a schedule end with the run that asked for them. */
+/** Tracks a cluster's active faults. Scheduled faults are healed when the run that injected them disconnects. */
 export class StandingFaults {
   readonly #engine: FaultEngine;
   readonly #file: string;
@@ -17,7 +17,7 @@ export class StandingFaults {
   readonly #on = new Map<number, { fault: Fault; run: object | undefined }>();
   #byHand = FIRST_BY_HAND;
 
-  /** `file`: where the list is kept, so that it can be read even if the holder dies. */
+  /** @param file The file in which the list is persisted, so that it survives a crash of the supervisor. */
   constructor(engine: FaultEngine, file: string, stopping: AbortSignal) {
     this.#engine = engine;
     this.#file = file;
@@ -28,13 +28,14 @@ export class StandingFaults {
     return [...this.#on.values()].map(({ fault }) => fault);
   }
 
-  /** `asked`: as it came over the control socket; with id 0 it was begun by hand, and outlives `run`. */
+  /** Injects a fault received on the control socket. An id of 0 marks a manual fault, which outlives `run`. */
   async inject(asked: unknown, run: object): Promise<FaultReport> {
     const given = asFault(asked);
     const byHand = given.id === 0;
     const fault = byHand ? { ...given, id: this.#byHand++ } : given;
-    // Also while that one is being undone: its end would strike this one off the list.
-    if (this.#on.has(fault.id)) return refusal(fault, `fault ${fault.id} is on already`);
+    // This also applies while the other fault is being healed, since its completion would remove this one from the
+    // list.
+    if (this.#on.has(fault.id)) return refusal(fault, `fault ${fault.id} is already active`);
     this.#on.set(fault.id, { fault, run: byHand ? undefined : run });
     this.#write();
     const report = await promiseOf(this.#engine.inject(fault));
@@ -44,12 +45,12 @@ export class StandingFaults {
 
   async undo(id: number): Promise<FaultReport> {
     const report = await promiseOf(this.#engine.undo(id));
-    // A fault that could not be undone stays on the list, so that `heal` can try again.
+    // A fault that could not be healed stays listed, so that `heal` can retry it.
     if (report.left !== true) this.#forget(id);
     return report;
   }
 
-  /** Undoes the faults of a run that is over or dead, since nobody else would. */
+  /** Heals the faults of a run that has finished or crashed. */
   async runGone(run: object): Promise<void> {
     const left = [...this.#on].filter(([, on]) => on.run === run);
     await Promise.all(left.map(([id]) => this.#undoForSure(id)));
@@ -76,7 +77,7 @@ export class StandingFaults {
   }
 }
 
-/** Throws on what is no fault. */
+/** Validates a fault received over RPC. Throws if it is malformed. */
 function asFault(given: unknown): Fault {
   const fault = given as Partial<Fault> | null | undefined;
   const fits =
@@ -87,6 +88,6 @@ function asFault(given: unknown): Fault {
     Array.isArray(fault.nodes) &&
     Array.isArray(fault.links) &&
     fault.links.every((link: unknown) => Array.isArray(link) && link.length === 2);
-  if (!fits) throw new Error('not a fault');
+  if (!fits) throw new Error('malformed fault');
   return { ...(fault as Fault), params: fault.params ?? {} };
 }

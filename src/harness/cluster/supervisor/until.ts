@@ -1,4 +1,4 @@
-/** Tries again and again until `attempt` gives true. False: `signal` was aborted before. */
+/** Retries `attempt` until it returns true. Returns false if `signal` aborts first. */
 export async function until(
   signal: AbortSignal,
   againMs: number,

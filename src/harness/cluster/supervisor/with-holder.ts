@@ -1,4 +1,4 @@
-/** What commands on a running cluster need: its holder, its target, its nodes. */
+/** Helpers for commands that operate on a running cluster. */
 import type { NodeStatus } from '../../../base/operation.ts';
 import { UserError } from '../../../base/user-error.ts';
 import type { NodeInfo, Target } from '../../target.ts';
@@ -7,8 +7,8 @@ import type { Description } from './holder-config.ts';
 import { nameOfSpec, targetOfSpec } from '../../target/target-of-spec.ts';
 
 /**
- * Connects to the holder of a cluster while `act` runs, which also gets the cluster's description. Throws a `UserError`
- * if there is no such cluster.
+ * Runs `act` with a connection to the cluster's supervisor and the cluster's description. Throws a `UserError` if the
+ * cluster is not running.
  */
 export async function withHolder<T>(
   cluster: string,
@@ -22,7 +22,7 @@ export async function withHolder<T>(
   }
 }
 
-/** The node with this name. Throws a `UserError` if there is none. */
+/** Returns the node with this name. Throws a `UserError` if it does not exist. */
 export function nodeOf(
   { nodes }: Pick<Description, 'nodes'>,
   name: string,
@@ -30,26 +30,26 @@ export function nodeOf(
   const node = nodes.find((each) => each.name === name);
   if (node !== undefined) return node;
   throw new UserError(
-    `there is no node ${name}.`,
+    `unknown node ${name}.`,
     `Nodes: ${nodes.map((each) => each.name).join(', ')}.`,
   );
 }
 
-/** A target whose members can change. */
+/** A target that supports membership changes. */
 export type ChangeableTarget = Target & Required<Pick<Target, 'members' | 'status'>>;
 
-/** Throws a `UserError` on a target whose members are fixed. */
+/** Loads the target. Throws a `UserError` if it does not support membership changes. */
 export async function changeableTarget(spec: Description['target']): Promise<ChangeableTarget> {
   const target = await targetOfSpec(spec);
   if (target?.members !== undefined && target.status !== undefined)
     return target as ChangeableTarget;
   throw new UserError(
-    `the members of ${nameOfSpec(spec)} are fixed from the start.`,
-    'Joining and leaving works on clusters of our replicas, and of targets with members and status.',
+    `${nameOfSpec(spec)} does not support membership changes.`,
+    'Nodes can join and leave only with the built-in store, or with a target that defines members and status.',
   );
 }
 
-/** The node's status; undefined: it does not answer. */
+/** Returns the node's status, or undefined if it does not respond. */
 export async function statusOf(
   target: Pick<Target, 'status'>,
   node: NodeInfo,

@@ -1,15 +1,15 @@
 /**
- * All descendants of a process, in whatever process group they are: PostgreSQL gives each of its processes a group of
- * its own.
+ * Finds all descendants of a process regardless of process group. PostgreSQL, for example, puts each of its processes
+ * in its own group.
  */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 
-/** For a program without children, this only reads one file. */
+/** For a process without children, this reads only one file. */
 export function descendantsOf(pid: number): readonly number[] {
   const childrenOf = process.platform === 'linux' ? childrenByKernel : childrenByTable();
   const found = [pid];
-  // The loop also visits what is added during it.
+  // The loop also visits pids that are added while it runs.
   for (const each of found) found.push(...childrenOf(each));
   return found.slice(1);
 }
@@ -19,7 +19,7 @@ function childrenByKernel(pid: number): readonly number[] {
     const said = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8');
     return said.split(' ').filter(Boolean).map(Number);
   } catch {
-    return []; // it has just ended
+    return []; // The process has just exited.
   }
 }
 

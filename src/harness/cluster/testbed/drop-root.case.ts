@@ -1,4 +1,4 @@
-/** A target whose program logs its privileges, and the tests that every runtime on a host must pass with it. */
+/** A target whose program logs its privileges, and the checks that every host runtime must pass with it. */
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -24,7 +24,7 @@ export function privateDirectory(): string {
   return dir;
 }
 
-/** Starts one node that counts as ready at once. Its log is `n1.log` in `logDir`. */
+/** Starts one node that is considered ready immediately. Its log is `n1.log` in `logDir`. */
 export async function openProgram(
   runtime: Runtime,
   logDir: string,
@@ -44,7 +44,7 @@ export async function openProgram(
   return system;
 }
 
-/** Runs a program with `notAsRoot` through a restart, and checks that it has nothing of root's. Needs root. */
+/** Runs a program with `notAsRoot` through a restart and asserts that it has no root privileges. This requires root. */
 export async function expectRootDropped(runtime: Runtime): Promise<void> {
   vi.stubEnv('HERMES_TEST_CANARY', 'secret');
   onTestFinished(() => void vi.unstubAllEnvs());

@@ -15,14 +15,14 @@ const isRoot = process.platform === 'linux' && process.getuid?.() === 0;
 const hasNetns = (await noNetns()) === undefined;
 
 describe.runIf(isRoot)('when hermes runs as root', () => {
-  test('process: a program with notAsRoot has nothing of root', () =>
+  test('process: runs a program with notAsRoot without root privileges', () =>
     expectRootDropped(processRuntime));
 
-  test.runIf(hasNetns)('netns: a program with notAsRoot has nothing of root', () =>
+  test.runIf(hasNetns)('netns: runs a program with notAsRoot without root privileges', () =>
     expectRootDropped(netnsRuntime),
   );
 
-  test('a program without notAsRoot stays root, with its data in the state directory', async () => {
+  test('runs a program without notAsRoot as root, with its data in the state directory', async () => {
     const logDir = privateDirectory();
     await openProgram(processRuntime, logDir, ({ dataDir }) => ({
       command: 'sh',
@@ -33,7 +33,7 @@ describe.runIf(isRoot)('when hermes runs as root', () => {
       .toBe(`0 ${state.root}/report/data/n1\n`);
   });
 
-  test('an executable in a private directory is rejected with the cause and the fix', async () => {
+  test('rejects an executable in a private directory with the cause and a fix', async () => {
     const dir = privateDirectory();
     const command = join(dir, 'server');
     writeFileSync(command, '#!/bin/sh\n', { mode: 0o755 });
@@ -44,7 +44,7 @@ describe.runIf(isRoot)('when hermes runs as root', () => {
     });
   });
 
-  test('the data of a cluster whose holder was killed is removed with its directory', async () => {
+  test('removes the data of a cluster whose supervisor was killed, along with its directory', async () => {
     const program = { command: 'sleep', args: ['60'], notAsRoot: true };
     await openProgram(processRuntime, privateDirectory(), () => program);
     const data = readlinkSync(join(state.root, 'report/data'));
@@ -74,12 +74,12 @@ describe.runIf(isRoot && hasNetns)('in a user namespace', () => {
     return execFileSync(first, rest, { encoding: 'utf8', stdio: 'pipe' });
   }
 
-  test("an ordinary user's program loses id 0 and its capabilities, and keeps its files", () => {
+  test("drops uid 0 and all capabilities for an ordinary user's program, which keeps its files", () => {
     const user = ['setpriv', '--reuid=12345', '--regid=12345', '--clear-groups', '--'];
     expect(runInside(user)).toBe(`65534\nCapEff:\t${'0'.repeat(16)}\n`);
   });
 
-  test("root's program is rejected, because it would keep root's files", () => {
+  test("rejects root's program, because it would keep access to root's files", () => {
     expect(() => runInside([])).toThrow(/cannot switch to the user nobody/);
   });
 });

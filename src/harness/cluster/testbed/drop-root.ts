@@ -124,7 +124,7 @@ function requireAccess(file: string, access: 'execute' | 'read', account: Accoun
   const closed = closedDirectory(file) ?? closedDirectory(realpathSync(file));
   const mode = (statSync(closed ?? file).mode & 0o777).toString(8);
   throw new UserError(
-    `servers that root starts run as the user nobody, who cannot ${access} ${file}: ${closed ?? 'it'} has mode ${mode}.`,
+    `when hermes runs as root, servers run as the user nobody, who cannot ${access} ${file}: ${closed ?? 'it'} has mode ${mode}.`,
     `${closed === undefined ? 'Make it accessible to all users' : 'Move it to a directory that all users can enter, such as /opt'}, or run hermes as an ordinary user.`,
   );
 }

@@ -1,4 +1,4 @@
-/** Who carries out a fault of a link: the kernel, the link proxy, or nobody. */
+/** Tests whether the kernel, the link proxy or neither implements each link fault. */
 import { describe, expect, test } from 'vitest';
 import type { Fault } from '../../nemesis/fault.ts';
 import { LinkFaults } from './link-faults.ts';
@@ -15,7 +15,7 @@ function link(
   return { id: 1, kind: 'link', shape, atNs: 0, forNs: 0, nodes: [], links, params };
 }
 
-/** Packets of which some shapes can be done; keeps what was asked for, and counts as told. */
+/** Returns fake packet faults that support the given shapes, record their calls and report the given counters. */
 function packetsThat(can: readonly LinkShape[], counters: Record<string, number> = {}) {
   const asked: LinkShaping[] = [];
   const packets = {
@@ -26,7 +26,7 @@ function packetsThat(can: readonly LinkShape[], counters: Record<string, number>
   return { packets, asked };
 }
 
-/** A proxy that takes delay and rate. */
+/** Returns a fake proxy that supports delays and rate limits. */
 function proxyThat() {
   const applied: string[] = [];
   const proxy = {
@@ -42,8 +42,8 @@ function proxyThat() {
 const hand = (packets: PacketFaults | string, proxy?: Links): LinkFaults =>
   new LinkFaults(proxy, packets);
 
-describe('a fault of a link', () => {
-  test('is the kernel’s where it can', async () => {
+describe('a link fault', () => {
+  test('uses the kernel where possible', async () => {
     const { packets, asked } = packetsThat(['delay'], { packetsDelayed: 2 });
     const { proxy, applied } = proxyThat();
     const it = hand(packets, proxy);
@@ -53,7 +53,7 @@ describe('a fault of a link', () => {
     expect(await it.calm(1)).toMatchObject({ counters: { packetsDelayed: 2 } });
   });
 
-  test('is the proxy’s where only that can', async () => {
+  test('falls back to the proxy', async () => {
     const { packets, asked } = packetsThat([]);
     const { proxy, applied } = proxyThat();
     for (const place of [packets, 'loopback has no packets of one node']) {
@@ -70,14 +70,14 @@ describe('a fault of a link', () => {
     ['without a proxy', link('delay'), false, /no sch_netem, and the links run without/],
     ['no such shape', link('bend'), true, /carry out "link:bend"/],
     ['no links', link('delay', {}, []), true, /no links/],
-  ])('is refused with the reason: %s', async (_, fault, proxied, reason) => {
+  ])('is rejected with a reason: %s', async (_, fault, proxied, reason) => {
     const { packets } = packetsThat([]);
     const it = hand(packets, proxied ? proxyThat().proxy : undefined);
     await expect(it.disturb(fault)).rejects.toThrow(reason);
     expect(await it.calm(1)).toEqual({ counters: {} });
   });
 
-  test('has the defaults of the table where it names nothing', async () => {
+  test('uses the default parameters if none are given', async () => {
     const { packets, asked } = packetsThat(['delay', 'rate', 'reorder', 'duplicate', 'corrupt']);
     const it = hand(packets);
     for (const shape of ['delay', 'rate', 'reorder', 'duplicate', 'corrupt']) {
@@ -99,7 +99,7 @@ describe('a fault of a link', () => {
     [100, 1, true],
     [50, 0, false],
   ])(
-    'of %i percent, not counted: it surely struck some once %i packets came by: %s',
+    'with an uncounted rate of %i percent has certainly taken effect after %i packets: %s',
     async (percent, packetsExposed, sure) => {
       const it = hand(packetsThat(['corrupt'], { packetsExposed }).packets);
       await it.disturb(link('corrupt', { percent }));

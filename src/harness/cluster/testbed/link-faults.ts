@@ -1,4 +1,4 @@
-/** Faults on links between real nodes: the kernel strikes packets, or the link proxy strikes frames. */
+/** Injects faults on the links between real nodes, either on packets in the kernel or on frames in the link proxy. */
 import type { Fault, Link } from '../../nemesis/fault.ts';
 import { onLink } from '../../nemesis/kinds.ts';
 import type { PacketEffect } from '../../nemesis/link-effects.ts';
@@ -6,14 +6,14 @@ import type { Counters } from '../../nemesis/place.ts';
 import type { Links } from './links.ts';
 import type { PacketFaults } from './network.ts';
 
-const NO_PROXY = 'the links run without the link proxy';
+const NO_PROXY = 'the link proxy is disabled';
 
-/** Ends a fault that is on. */
+/** Heals an active fault. */
 type Undo = () => Promise<Calmed>;
 
 /**
- * What a fault did. `sure`: nobody counts the packets that were struck, but there was so much traffic that some
- * certainly were.
+ * The result of healing a link fault. `sure` is set if the affected packets are not counted, but there was enough
+ * traffic that some were almost certainly affected.
  */
 export interface Calmed {
   readonly counters: Counters;
@@ -25,23 +25,23 @@ export class LinkFaults {
   readonly #packets: PacketFaults | string;
   readonly #on = new Map<number, Undo>();
 
-  /** `packets`: a string says why packets of a single link cannot be struck. */
+  /** If `packets` is a string, it is the reason why packet faults are unavailable. */
   constructor(proxy: Links | undefined, packets: PacketFaults | string) {
     this.#proxy = proxy;
     this.#packets = packets;
   }
 
-  /** Strikes packets if the kernel can do it, else frames. Rejects if neither works. */
+  /** Applies a fault to packets if the kernel supports it, and to frames otherwise. Rejects if neither is possible. */
   async disturb(fault: Fault): Promise<void> {
     const { id, kind, shape, links } = fault;
     const effects = links.flatMap(([from, to]) => onLink(fault, from, to) ?? []);
     const [effect] = effects;
-    if (links.length === 0) throw new Error('it names no links');
-    if (effect === undefined) throw new Error(`nothing here can carry out "${kind}:${shape}"`);
+    if (links.length === 0) throw new Error('the fault has no links');
+    if (effect === undefined) throw new Error(`this runtime does not support "${kind}:${shape}"`);
     const { packets, frames } = effect;
     const why = packets && (await this.#unable(packets, links));
-    // Dropping the packets of one direction also stops the other one, since TCP gets no acknowledgements. Only the
-    // proxy can cut a single direction.
+    // Dropping packets in one direction also stalls the other, because TCP gets no acknowledgements. Only the proxy can
+    // cut a single direction.
     const oneWay = effects.some((each) => each.frames?.kind === 'mute');
     if (packets !== undefined && why === undefined && !(oneWay && this.#proxy !== undefined))
       this.#on.set(id, await this.#strike(fault, packets));
@@ -55,21 +55,21 @@ export class LinkFaults {
     }
   }
 
-  /** Ends a fault. If this rejects, the fault is still on. */
+  /** Heals a fault. If this rejects, the fault is still active. */
   async calm(id: number): Promise<Calmed> {
     const calmed = await this.#on.get(id)?.();
     this.#on.delete(id);
     return calmed ?? { counters: {} };
   }
 
-  /** Resets the connections between the ends of the links. Returns how many. */
+  /** Resets the connections between the ends of the links and returns their number. */
   async reset(links: readonly Link[]): Promise<number> {
     if (this.#proxy !== undefined) return this.#proxy.disconnect(links);
     if (typeof this.#packets === 'string') throw new Error(NO_PROXY);
     return this.#packets.disconnect(links);
   }
 
-  /** Why the effect cannot be applied to packets here; undefined: it can. */
+  /** Returns the reason why the effect cannot be applied to packets, if any. */
   async #unable(effect: PacketEffect, [link]: readonly Link[]): Promise<string | undefined> {
     if (typeof this.#packets === 'string') return this.#packets;
     if (effect.type === 'cut' || effect.type === 'lose' || link === undefined) return undefined;
@@ -88,7 +88,7 @@ export class LinkFaults {
 }
 
 /**
- * For effects whose struck packets nobody counts. True: so many packets passed that some were struck with a
+ * For effects that have no counter, returns whether enough packets passed that at least one was affected with a
  * probability of 99.9 %.
  */
 function surelyStruck(effect: PacketEffect, { packetsExposed = 0 }: Counters): boolean {

@@ -1,4 +1,6 @@
-/** A testbed in this process: starts programs, runs the link proxy and applies faults, on any `Network`. */
+/**
+ * A testbed that runs in this process on any `Network`. It starts the nodes, runs the link proxy and injects faults.
+ */
 import { createServer, type Server, type Socket } from 'node:net';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -16,16 +18,16 @@ import { NodeProcess } from './node-process.ts';
 import { namedPorts } from './named-ports.ts';
 import type { OnGroup } from './spawn-group.ts';
 
-/** How long a program may take to end by itself, in ms. */
+/** How long a node may take to exit gracefully. */
 const GRACE_MS = 500;
-/** Every node of a network namespace or container has its ports to itself. */
+/** A fixed peer port is possible because each namespace or container has its own port space. */
 const PEER_PORT = 7000;
 
 interface Node {
   readonly process: NodeHandle;
-  /** The faults that pause it. */
+  /** The ids of the faults that currently pause the node. */
   readonly pauses: Set<number>;
-  /** Unix sockets by which its ports can be reached from outside its namespace. */
+  /** The Unix sockets that expose the node's ports outside its namespace. */
   readonly forwards: Server[];
   programs?: Programs;
   starts: number;
@@ -44,9 +46,9 @@ export class LocalTestbed implements Testbed {
   readonly #makeNode: MakeNode;
   readonly #linkFaults: LinkFaults;
   readonly #nodes = new Map<NodeName, Node>();
-  /** Where the proxies of links listen, by `from>to`. */
+  /** The listening address of each link's proxy, keyed by `from>to`. */
   readonly #doors = new Map<string, Address>();
-  /** Every name that was ever in use. */
+  /** Every node name that was ever used. */
   readonly #named = new Set<NodeName>();
   #stopped: Promise<readonly string[]> | undefined;
 
@@ -79,7 +81,7 @@ export class LocalTestbed implements Testbed {
 
   async add(node: NodeName, clientPort: number): Promise<readonly Place[]> {
     if (this.#stopped !== undefined) throw new Error('the cluster is being stopped');
-    if (this.#named.has(node)) throw new Error(`the name ${node} was used before`);
+    if (this.#named.has(node)) throw new Error(`the node name ${node} has already been used`);
     const others = [...this.#nodes.keys()];
     await this.#network.add(node);
     this.#name(node);
@@ -192,7 +194,7 @@ export class LocalTestbed implements Testbed {
     this.#nodes.set(node, { process, peerPort: PEER_PORT, ...fresh });
   }
 
-  /** Where each node binds and finds all others. */
+  /** Returns the addresses that each node binds to and uses for its peers. */
   #places(): Place[] {
     const names = [...this.#nodes.keys()];
     return [...this.#nodes].map(([node, { clientPort, peerPort }]) => ({
@@ -209,7 +211,7 @@ export class LocalTestbed implements Testbed {
 
   #node(name: NodeName): Node {
     const node = this.#nodes.get(name);
-    if (node === undefined) throw new Error(`there is no node ${name}`);
+    if (node === undefined) throw new Error(`unknown node ${name}`);
     return node;
   }
 
@@ -217,7 +219,7 @@ export class LocalTestbed implements Testbed {
     if (this.#stopped !== undefined) throw new Error('the cluster is being stopped');
     const its = this.#node(node);
     const { process } = its;
-    // The socket that a killed program left would keep the next one from listening.
+    // A stale socket from a killed process would prevent the new one from listening.
     rmSync(FILES.socket(this.#config.dir, node), { force: true });
     const argv = this.#network.command(node, [program.command, ...program.args]);
     await process.start(argv, program);
@@ -233,12 +235,12 @@ export class LocalTestbed implements Testbed {
     for (const [i, port] of ports.entries()) this.#node(nodes[i] as NodeName).peerPort = port;
   }
 
-  /** Where a node really listens to its peers. */
+  /** Returns the address on which a node listens for its peers, bypassing any proxy. */
   #real(node: NodeName): Address {
     return { host: this.#network.host(node), port: this.#node(node).peerPort };
   }
 
-  /** Sets up the proxy of a link, if there are link proxies. */
+  /** Sets up a link's proxy if proxies are enabled. */
   async #link(from: NodeName, to: NodeName): Promise<void> {
     if (this.#proxy === undefined || from === to) return;
     const host = this.#network.proxy(to) ?? LOOPBACK;
@@ -252,10 +254,7 @@ export class LocalTestbed implements Testbed {
     this.#doors.set(`${from}>${to}`, door ?? { host, port });
   }
 
-  /**
-   * Notes the node's client port. For namespaces, also makes unix sockets by which its ports can be reached
-   * from outside.
-   */
+  /** Records the node's client port. In the netns runtime, also creates the Unix sockets that expose its ports. */
   async #open(node: NodeName, port: number): Promise<void> {
     this.#node(node).clientPort = port;
     const { dir, ports, nodes } = this.#config;

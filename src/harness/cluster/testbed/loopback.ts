@@ -1,6 +1,6 @@
 /**
- * The network of the process runtime. All nodes are on 127.0.0.1, so nothing has to be made, and no packets can be
- * struck. Faults work by the link proxy and by signals.
+ * The network of the process runtime. All nodes are on 127.0.0.1, so there is nothing to create and packet faults are
+ * unavailable. Faults use the link proxy and signals instead.
  */
 import type { Network } from './network.ts';
 import { freePorts } from './ports.ts';
@@ -9,7 +9,7 @@ export const LOOPBACK = '127.0.0.1';
 
 export const LOOPBACK_NETWORK: Network = {
   kind: 'process',
-  packets: 'over loopback TCP loses no packets of one node alone',
+  packets: 'packets of individual nodes cannot be dropped on loopback',
   create: async () => {},
   add: async () => {},
   remove: async () => {},

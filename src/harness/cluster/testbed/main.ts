@@ -1,6 +1,6 @@
 /**
- * Entry of a testbed in a process of its own, inside namespaces: acts on the orders that come as calls
- * on stdin and answers on stdout. Ends, and everything in its namespaces with it, when stdin ends.
+ * The entry point of a testbed that runs in its own process inside namespaces. It serves RPC calls on stdin and stdout.
+ * When stdin closes, it exits, and so does everything in its namespaces.
  */
 import { answerBy, Rpc } from '../control/rpc.ts';
 import type { TestbedConfig, TestbedEvent } from './testbed.ts';
@@ -9,7 +9,7 @@ import { makeTestbed } from './make-testbed.ts';
 
 let testbed: LocalTestbed | undefined;
 
-/** A call has the name and the arguments of a function of the testbed. Only `prepare`, which makes it, differs. */
+/** Each call maps to the testbed method of the same name, except `prepare`, which creates the testbed. */
 const rpc = new Rpc(process.stdin, process.stdout, async (op, args) => {
   if (op === 'prepare') return prepare(args as TestbedConfig);
   if (op === 'stop' && testbed === undefined) return [];

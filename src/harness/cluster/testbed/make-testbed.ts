@@ -1,4 +1,4 @@
-/** Makes the testbed for a configuration, in this process. */
+/** Creates the testbed for a configuration in this process. */
 import { UserError } from '../../../base/user-error.ts';
 import type { Target } from '../../target.ts';
 import { importFile } from '../../../base/modules/import-file.ts';
@@ -26,6 +26,6 @@ async function formatOf(frames: Frames): Promise<FrameFormat | undefined> {
   if (frames === 'replica') return FRAME_FORMAT;
   const loaded = (await importFile(frames.module)) as { default?: Target };
   if (loaded.default?.frames === undefined)
-    throw new UserError(`${frames.module} no longer says what its frames look like.`);
+    throw new UserError(`${frames.module} no longer defines frames.`);
   return loaded.default.frames;
 }

@@ -1,14 +1,14 @@
 /**
- * Ports of a node beside the one for clients. Their numbers follow those of all nodes' client ports, so that
- * no two nodes of a cluster share one and a number means the same node inside and outside of its network.
+ * Numbers a node's additional ports. They follow the client ports of all nodes, so that every port is unique in the
+ * cluster and has the same number inside and outside its network.
  */
 
-/** How many ports a cluster takes in a row. */
+/** Returns the number of consecutive ports that a cluster needs. */
 export function portsInAll(nodes: number, names: readonly string[] = []): number {
   return nodes * (1 + names.length);
 }
 
-/** The ports by name, of the node with this client port. `nodes`: how many nodes the cluster had at its start. */
+/** Returns the named ports of the node with this client port. `nodes` is the cluster's initial size. */
 export function namedPorts(
   names: readonly string[] | undefined,
   clientPort: number,

@@ -1,10 +1,10 @@
 /**
- * What the testbed needs of the network in which nodes live: addresses, a way to start a program at a node, and
- * faults on packets where they are possible.
+ * Defines what a testbed needs from the nodes' network: addresses, a way to start a process on a node, and packet
+ * faults where they are possible.
  *
- * There is one for each runtime: plain processes on loopback (`loopback.ts`), namespaces (`netns/netns-network.ts`),
- * containers (`docker/docker-network.ts`), and other machines (`hosts/hosts-network.ts`). The hub is where the link
- * proxies run: for namespaces, the namespace of the bridge.
+ * Each runtime has an implementation: loopback (`loopback.ts`), namespaces (`netns/netns-network.ts`), containers
+ * (`docker/docker-network.ts`) and remote hosts (`hosts/hosts-network.ts`). The hub is the place where the link proxies
+ * run, such as the namespace of the bridge.
  */
 import type { Socket } from 'node:net';
 import type { NodeName } from '../../../base/operation.ts';
@@ -12,58 +12,67 @@ import type { Link } from '../../nemesis/fault.ts';
 import type { PacketEffect } from '../../nemesis/link-effects.ts';
 
 /**
- * What one fault on packets did. `packets`, `bytes`: dropped. `packetsDelayed`, `…Reordered`, `…Duplicated`,
- * `…Discarded` (beyond what a queue holds), `timesThrottled`. `packetsExposed`: all that passed, where some are
- * struck by chance and nobody counts which.
+ * The counters of a fault. For packet faults, `packets` and `bytes` count drops, `packetsDiscarded` counts queue
+ * overflows, and `packetsExposed` counts all traffic when the randomly affected packets cannot be counted. The others
+ * are `packetsDelayed`, `packetsReordered`, `packetsDuplicated` and `timesThrottled`.
  */
 export type Counters = Readonly<Record<string, number>>;
 
-/** Effects on packets that are applied where the packets are sent. */
+/** The packet effects that are applied on the sending node. */
 export type LinkShaping = Exclude<PacketEffect, { readonly type: 'cut' | 'lose' }>;
 export type LinkShape = LinkShaping['type'];
 
 export interface Network {
   readonly kind: 'process' | 'netns' | 'docker' | 'hosts';
-  /** Makes everything for these nodes. Throws a `UserError` that names the step that failed. */
+  /** Creates the network for these nodes. Throws a `UserError` that names the failed step. */
   create(nodes: readonly NodeName[]): Promise<void>;
-  /** Makes everything for one node more, while the others run. If it throws, nothing is left of it. */
+  /** Adds a node while the others are running. On failure, the change is rolled back. */
   add(node: NodeName): Promise<void>;
-  /** Removes what was made for one node; its program has ended. Packet faults forget it. */
+  /** Removes the resources and packet faults of a node whose process has exited. */
   remove(node: NodeName): Promise<void>;
-  /** Empties the data of a node whose program is down; undefined: the holder can remove the files itself. */
+  /** Empties the data of a stopped node. It is omitted if the supervisor can delete the files itself. */
   empty?(node: NodeName): Promise<void>;
-  /** Address on which the program of `node` binds and by which the hub reaches it. */
+  /** Returns the address that the node binds to and at which the hub reaches it. */
   host(node: NodeName): string;
   /**
-   * Address in the hub that stands for a node: the proxy of a link listens at that of the receiver and dials from that
-   * of the sender, so that packet rules still name the link. Undefined: it listens on loopback, and dials from anywhere.
+   * Returns the hub address that represents a node. A link's proxy listens on the receiver's address and connects from
+   * the sender's, so that packet rules can identify the link. If it is undefined, the proxy listens on loopback and
+   * uses any source address.
    */
   proxy(node: NodeName): string | undefined;
   /**
-   * Ports on which these nodes can listen to their peers; undefined: any, since each node has an address of its own.
+   * Allocates peer ports for these nodes. It returns undefined if each node has its own address and can use any port.
    */
   peerPorts?(nodes: readonly NodeName[]): Promise<readonly number[] | undefined>;
-  /** Where `from` finds the proxy that listens on this port of the hub; undefined: at the same address. */
+  /**
+   * Returns the address at which `from` reaches the proxy on this hub port. It is omitted if that is the proxy's own
+   * address.
+   */
   door?(from: NodeName, to: NodeName, port: number): Promise<Address>;
-  /** Connects to a port of a node, as if from another one; undefined: its address can be dialled from here. */
+  /** Connects to a node's port as if from another node. It is omitted if the node's address is directly reachable. */
   dial?(node: NodeName, port: number, from?: NodeName): Socket;
-  /** Joins a client's connection to a port of a node. It is absent if clients reach the nodes by themselves. */
+  /** Forwards a client's connection to a node's port. It is omitted if clients reach the nodes directly. */
   forward?(client: Socket, node: NodeName, port: number): void;
-  /** Lets all other nodes reach these ports of a node by its address; undefined: they can anyway. */
+  /** Makes these ports of a node reachable from all other nodes. It is omitted if they always are. */
   publish?(node: NodeName, ports: readonly number[]): Promise<void>;
-  /** The command line that runs `argv` at `node` (a prefix). Its pid is the program's own. */
+  /**
+   * Returns the command line that runs `argv` on `node`. Any prefix must exec the program, so that the pid is
+   * preserved.
+   */
   command(node: NodeName, argv: readonly string[]): readonly string[];
-  /** The paths of a node that shares no file system with this process; undefined: all of them share it. */
+  /**
+   * Returns the paths of a node that does not share this process's file system. It is omitted if all nodes share it.
+   */
   outside?(node: NodeName): Outside;
-  /** Faults on packets, or a text that says why there are none. */
+  /** The packet faults, or the reason why they are unavailable. */
   readonly packets: PacketFaults | string;
-  /** Removes everything. Idempotent. Returns what could not be removed. */
+  /** Removes the network and returns whatever could not be removed. It is safe to call this more than once. */
   destroy(): Promise<readonly string[]>;
 }
 
-/** The paths of a node whose files and unix sockets are not on this machine. */
+/** The paths of a node whose files and Unix sockets are not on this machine. */
 export interface Outside {
-  /** The node's data folder, as its own program sees it. */
+  /** The node's data directory, as its process sees it. */
   readonly dataDir: string;
 }
 
@@ -73,22 +82,22 @@ export interface Address {
 }
 
 /**
- * Faults on packets. Undoing one touches no other. Links are directed; a packet of `a → b` is one that the node `a`
- * sends, or the proxy that dials in its name.
+ * Injects packet faults, each independently of the others. Links are directed. A packet belongs to `a → b` if node `a`
+ * sends it, or the proxy sends it on behalf of `a`.
  */
 export interface PacketFaults {
   /**
-   * Applies an effect to the packets of the links. Several effects on one link work one after the other. Throws if the
-   * kernel cannot do it (`can`).
+   * Applies an effect to the packets of the links. Several effects on one link apply in sequence. Throws if the kernel
+   * does not support the effect (see `can`).
    */
   apply(id: number, links: readonly Link[], effect: PacketEffect): Promise<void>;
-  /** Whether such an effect works at `node`: true, or why not. Tried once. */
+  /** Returns true if the shape is supported on `node`, or else the reason why not. The result is cached. */
   can(shape: LinkShape, node: NodeName): Promise<true | string>;
   /**
-   * Removes everything of `id` and returns its last counters; unknown id: nothing is counted. Packets that the fault
-   * holds back are sent first, which takes 2 s at most.
+   * Heals a fault and returns its final counters. An unknown id is ignored. Queued packets are sent first, which takes
+   * at most 2 s.
    */
   undo(id: number): Promise<Counters>;
-  /** Kills the TCP connections between the ends of the links, in both namespaces. Returns how many. */
+  /** Resets the TCP connections between the ends of the links, on both sides, and returns their number. */
   disconnect(links: readonly Link[]): Promise<number>;
 }

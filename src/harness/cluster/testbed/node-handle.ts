@@ -1,12 +1,10 @@
-/**
- * A node's program as its testbed sees it, wherever it runs: a process of this machine, a container.
- */
+/** Defines a testbed's handle on a node's process, whether it runs locally, in a container or on a remote host. */
 import type { NodeName } from '../../../base/operation.ts';
 import type { Program, SystemEvent } from '../../target.ts';
 
 export type ProcessState = 'running' | 'paused' | 'down';
 
-/** A program that ended without having been told to, with the last lines of its log. */
+/** An unexpected exit of a node, with the last lines of its log. */
 export type Exit = Omit<Extract<SystemEvent, { readonly type: 'exit' }>, 'type'>;
 
 /** A `Program` reduced to one command line. */
@@ -25,27 +23,27 @@ export interface Unprivileged {
 export interface NodeHandle {
   readonly node: NodeName;
   readonly state: ProcessState;
-  /** Process id; undefined: it does not run. */
+  /** The pid, or undefined if the process is not running. */
   readonly pid: number | undefined;
-  /** Process group of this machine that must not outlive the testbed; undefined: none. */
+  /** The local process group that must not outlive the testbed, if any. */
   readonly group: number | undefined;
-  /** Name of the other machine on which it runs; undefined: this one. */
+  /** The remote host on which the node runs, if any. */
   readonly machine?: string;
-  /** True: its machine is gone, and it never starts again. */
+  /** Whether the node's host was lost, so that the node can never restart. */
   readonly lost?: boolean;
-  /** Resolves when the program that was started last has ended. */
+  /** Resolves when the most recently started process has exited. */
   readonly gone: Promise<void>;
-  /** Starts the program. `argv`: its command line, with what the network puts before it. Resolves once it runs. */
+  /** Starts the process and resolves once it is running. `argv` is its command line, including the network's prefix. */
   start(argv: readonly string[], program: Command): Promise<void>;
-  /** Stops it, or lets it go on; true once it is seen to stand still, or to run. */
+  /** Pauses or resumes the process. Returns true once the new state has been observed. */
   hold(paused: boolean): Promise<boolean>;
-  /** Ends it without warning. False: it was down. */
+  /** Kills the process. Returns false if it was already down. */
   kill(): Promise<boolean>;
-  /** Asks it to end, and ends it after `graceMs`. */
+  /** Asks the process to exit, and kills it after `graceMs`. */
   stop(graceMs: number): Promise<void>;
 }
 
-/** Makes the handle of a node. `onExit`: told when its program ends without having been told to. */
+/** Creates a node's handle. `onExit` is called when the process exits unexpectedly. */
 export type MakeNode = (
   node: NodeName,
   logFile: string,

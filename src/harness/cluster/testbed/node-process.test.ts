@@ -8,7 +8,7 @@ import { NodeProcess, processState } from './node-process.ts';
 const CHILD = 'setInterval(() => {}, 1000)';
 const PARENT = `require('node:child_process').spawn(process.execPath, ['-e', '${CHILD}'], { detached: true }); ${CHILD}`;
 
-test('what a program started in groups of its own stands still with it, and dies with it', async () => {
+test('pauses and kills descendants that are in other process groups', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'hermes-node-'));
   onTestFinished(() => rmSync(dir, { recursive: true }));
   const node = new NodeProcess('n1', join(dir, 'n1.log'), () => {});

@@ -1,7 +1,6 @@
 /**
- * One node's program, with all processes that it starts. It has a process group of its own, and can be paused,
- * resumed and killed. Its stdin stays open as long as this process lives, so that a program that watches it ends with
- * us.
+ * Runs one node's process in its own process group, and pauses, resumes and kills it together with its descendants. Its
+ * stdin stays open for the lifetime of this process, so a node that watches stdin exits with hermes.
  */
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { closeSync, fchownSync, fstatSync, mkdirSync, openSync, readSync } from 'node:fs';
@@ -13,7 +12,6 @@ import { descendantsOf } from './descendants.ts';
 import { prepareSpawn } from './drop-root.ts';
 import type { Command, Exit, NodeHandle, ProcessState } from './node-handle.ts';
 
-/** How often the state of a process is read while waiting for it to change, in ms. */
 const LOOK_MS = 2;
 const STOP_WITHIN_MS = 1_000;
 const TAIL_LINES = 20;
@@ -39,7 +37,7 @@ export class NodeProcess implements NodeHandle {
     return this.#paused ? 'paused' : 'running';
   }
 
-  /** Process id, also that of its group; undefined: it does not run. */
+  /** The pid, which is also the process group id, or undefined if the process is not running. */
   get pid(): number | undefined {
     return this.#child?.pid;
   }
@@ -49,11 +47,11 @@ export class NodeProcess implements NodeHandle {
   }
 
   async start(argv: readonly string[], program: Command): Promise<void> {
-    if (this.#child !== undefined) throw new Error(`${this.node} runs already`);
+    if (this.#child !== undefined) throw new Error(`${this.node} is already running`);
     const { argv: line, options, account } = prepareSpawn(argv, program);
     mkdirSync(dirname(this.logFile), { recursive: true });
     const log = openSync(this.logFile, 'a');
-    // A program that logs to /dev/stderr opens the file again, which only its owner may do.
+    // A program that logs to /dev/stderr reopens the file, which only its owner may do.
     if (account !== undefined) fchownSync(log, account.uid >>> 0, account.gid >>> 0);
     const [command = '', ...args] = line;
     const child = spawn(command, args, { ...options, detached: true, stdio: ['pipe', log, log] });
@@ -82,7 +80,7 @@ export class NodeProcess implements NodeHandle {
     return this.#until((state) => (state === 'T') === paused);
   }
 
-  /** SIGKILL. False: it was down. */
+  /** Sends SIGKILL. Returns false if the process was already down. */
   async kill(): Promise<boolean> {
     if (this.#child === undefined) return false;
     this.#expected = true;
@@ -91,7 +89,7 @@ export class NodeProcess implements NodeHandle {
     return true;
   }
 
-  /** Asks it to end by closing its stdin, and kills what is left of its group after `graceMs`. */
+  /** Closes stdin and sends SIGTERM, and kills whatever remains after `graceMs`. */
   async stop(graceMs: number): Promise<void> {
     const child = this.#child;
     if (child === undefined) return;
@@ -104,7 +102,7 @@ export class NodeProcess implements NodeHandle {
     await this.gone;
   }
 
-  /** Sends a signal to its process group, and to its descendants in other groups. */
+  /** Sends a signal to the process group and to any descendants in other groups. */
   #signal(signal: NodeJS.Signals): boolean {
     const { pid } = this;
     if (pid === undefined) return false;
@@ -118,7 +116,7 @@ export class NodeProcess implements NodeHandle {
     const pid = this.pid;
     this.#child = undefined;
     this.#paused = false;
-    // Its children go with it.
+    // Its children must not outlive it.
     if (pid !== undefined) signalGroup(pid, 'SIGKILL');
     resolve();
     if (!this.#expected)
@@ -136,11 +134,11 @@ export class NodeProcess implements NodeHandle {
   }
 }
 
-/** The kernel's letter for what a process does: `T` stopped, `R`, `S`, …; '' if it is gone. */
+/** Returns the kernel's state code for a process, such as `T` for stopped, or an empty string if it has exited. */
 export async function processState(pid: number): Promise<string> {
   if (process.platform === 'linux') {
     const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => '');
-    // The state follows the program's name, which is in brackets and may contain anything.
+    // The state follows the command name, which is in parentheses and may contain any character.
     return stat.slice(stat.lastIndexOf(')') + 2, stat.lastIndexOf(')') + 3);
   }
   const said = await promisify(execFile)('ps', ['-o', 'stat=', '-p', String(pid)]).catch(() => ({
@@ -149,7 +147,7 @@ export async function processState(pid: number): Promise<string> {
   return said.stdout.trim().slice(0, 1);
 }
 
-/** False: there is no such group. */
+/** Sends a signal to a process group. Returns false if the group does not exist. */
 export function signalGroup(pid: number, signal: NodeJS.Signals | 0): boolean {
   return signalOne(-pid, signal);
 }
@@ -163,7 +161,7 @@ function signalOne(pid: number, signal: NodeJS.Signals | 0): boolean {
   }
 }
 
-/** The last lines of a log, without reading all of a long one. */
+/** Returns the last lines of a log without reading the whole file. */
 export function lastLines(file: string): string[] {
   let log: number | undefined;
   try {

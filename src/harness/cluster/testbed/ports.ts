@@ -1,16 +1,16 @@
-/** Ports of this machine: which are free, and who has one that is not. */
+/** Finds free ports on this machine, and the owner of a port that is in use. */
 import { execFile } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { readdir, readFile, readlink } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { promisify } from 'node:util';
 
-/** Below the range from which systems draw ports of outgoing connections. */
+/** This range lies below the ephemeral ports that are used for outgoing connections. */
 const LOWEST = 20_000;
 const HIGHEST = 32_000;
 const TRIES = 200;
 
-/** True: a listener on `host:port` would succeed now. */
+/** Returns whether `host:port` can be bound right now. */
 export function isFree(host: string, port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const server = createServer();
@@ -19,18 +19,21 @@ export function isFree(host: string, port: number): Promise<boolean> {
   });
 }
 
-/** Finds `count` different free ports. Another program may take one before it is used; then the caller tries again. */
+/**
+ * Finds `count` distinct free ports. Another process may take one before it is used, in which case the caller must
+ * retry.
+ */
 export async function freePorts(host: string, count: number): Promise<number[]> {
   const found = new Set<number>();
   for (let i = 0; i < TRIES && found.size < count; i++) {
     const port = randomInt(LOWEST, HIGHEST);
     if (!found.has(port) && (await isFree(host, port))) found.add(port);
   }
-  if (found.size < count) throw new Error(`no ${count} free ports on ${host}`);
+  if (found.size < count) throw new Error(`could not find ${count} free ports on ${host}`);
   return [...found];
 }
 
-/** The program that listens on a TCP port, as far as this user may know: `pid 4711, redis-server`. */
+/** Describes the process that listens on a TCP port, such as `pid 4711, redis-server`, if this user can see it. */
 export async function whoHas(port: number): Promise<string | undefined> {
   const pid = process.platform === 'linux' ? await pidOfLinux(port) : await pidOfLsof(port);
   if (pid === undefined) return undefined;
@@ -60,7 +63,7 @@ async function run(command: string, args: readonly string[]): Promise<string | u
   );
 }
 
-/** The kernel's table gives the socket's inode; the open files of processes give its owner. */
+/** Finds the socket's inode in the kernel's table, and then the process that has it open. */
 async function pidOfLinux(port: number): Promise<number | undefined> {
   const inodes = new Set<string>();
   for (const table of ['/proc/net/tcp', '/proc/net/tcp6']) {

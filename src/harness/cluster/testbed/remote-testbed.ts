@@ -1,6 +1,6 @@
 /**
- * A testbed in namespaces of its own: a child that `unshare` started, driven over a pipe. The kernel
- * ends it and all that it started when `unshare` ends.
+ * A testbed that runs in its own namespaces, as a child of `unshare` that is controlled over a pipe. When `unshare`
+ * exits, the kernel kills the child and everything that it started.
  */
 import type { ChildProcess } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
@@ -14,13 +14,13 @@ import type { Exit } from './node-handle.ts';
 import { type OnGroup, spawnGroup } from './spawn-group.ts';
 import type { Place, Testbed, TestbedConfig, TestbedEvent } from './testbed.ts';
 
-/** How long the namespaces may take to end by themselves, in ms. */
+/** How long the child may take to exit gracefully. */
 const GRACE_MS = 1_000;
 
 export class RemoteTestbed implements Testbed {
   onExit: (exit: Exit) => void = () => {};
   onRestart: (node: NodeName) => void = () => {};
-  /** Called when the testbed itself ended without having been stopped. */
+  /** Called when the testbed exits unexpectedly. */
   onLost: (why: string) => void = () => {};
   readonly #order = remote<Testbed>(() => this.#rpc);
   readonly add = this.#order('add');
@@ -57,7 +57,7 @@ export class RemoteTestbed implements Testbed {
       child.once('exit', (code, signal) => {
         resolve();
         if (this.#stopped === undefined)
-          this.onLost(`the process that owns the namespaces ended (${signal ?? `code ${code}`})`);
+          this.onLost(`the process that owns the namespaces exited (${signal ?? `code ${code}`})`);
       });
     });
   }

@@ -1,17 +1,17 @@
-/** Programs of this machine that must not outlive their testbed, whatever ends it. */
+/** Starts local processes that must not outlive their testbed, however it exits. */
 import { spawn, type ChildProcess, type SpawnOptions } from 'node:child_process';
 
-/** Told of each process group that must not outlive the testbed, and of its end. */
+/** Called when a process group that must not outlive the testbed starts or exits. */
 export type OnGroup = (pid: number, alive: boolean) => void;
 
-/** Starts a program in a process group of its own. */
+/** Starts a program in its own process group. */
 export function spawnGroup(
   [command = '', ...args]: readonly string[],
   options: SpawnOptions,
   onGroup: OnGroup,
 ): ChildProcess {
   const child = spawn(command, args, { ...options, detached: true });
-  // What goes wrong shows by its end, or by its silence.
+  // Failures surface through the process's exit or a timeout.
   child.on('error', () => {});
   child.stdin?.on('error', () => {});
   const { pid } = child;

@@ -1,9 +1,9 @@
 /**
- * Where a cluster's programs run: their processes, the links between them, and the faults on both.
+ * A testbed runs a cluster's processes and the links between them, and injects faults into both.
  *
- * The holder drives a testbed. On plain processes it is an object in the holder itself
- * (`local-testbed.ts`); in namespaces it runs in a child of `unshare`, which owns everything inside,
- * and acts on the holder's orders over a pipe (`remote-testbed.ts`, `main.ts`).
+ * The supervisor controls it. For plain processes it is an object in the supervisor (`local-testbed.ts`). For
+ * namespaces it runs in a child of `unshare`, which owns everything inside, and takes calls over a pipe
+ * (`remote-testbed.ts`, `main.ts`).
  */
 import type { Socket } from 'node:net';
 import type { NodeName } from '../../../base/operation.ts';
@@ -18,26 +18,26 @@ import type { Command, Exit, ProcessState } from './node-handle.ts';
 export interface TestbedConfig {
   readonly runtime: 'process' | 'netns' | 'docker';
   readonly nodes: readonly NodeName[];
-  /** The cluster's folder. */
+  /** The cluster's directory. */
   readonly dir: string;
   readonly logDir: string;
-  /** Client port of each node's program, in the order of the nodes. */
+  /** The client port of each node, in the order of `nodes`. */
   readonly clientPorts: readonly number[];
-  /** Names of further ports that each node has (`named-ports.ts`). */
+  /** The names of each node's additional ports (see `named-ports.ts`). */
   readonly ports?: readonly string[] | undefined;
   readonly links: 'proxy' | 'direct';
-  /** The format of frames on the links; null: plain bytes. */
+  /** The frame format of the links, or null for unframed bytes. */
   readonly frames: Frames;
-  /** netns: the iptables whose rules drop packets. */
+  /** The iptables variant that the netns runtime uses. */
   readonly iptables?: IptablesName | undefined;
-  /** Other machines, on which the nodes run. */
+  /** The remote hosts on which the nodes run. */
   readonly hosts?: readonly FarHost[];
 }
 
-/** Our replica's frames, those of a user's target (module path), or none. */
+/** Selects the built-in store's frame format, that of a user's target module, or none. */
 export type Frames = 'replica' | { readonly module: string } | null;
 
-/** Where a node's program binds, and where it finds its peers. */
+/** The addresses that a node binds to and uses for its peers. */
 export interface Place {
   readonly node: NodeName;
   readonly host: string;
@@ -48,7 +48,7 @@ export interface Place {
   readonly outside?: Outside;
 }
 
-/** The program of a node's first start and of every later one. */
+/** The commands for a node's first start and for every restart. */
 export interface Programs {
   readonly first: Command;
   readonly again: Command;
@@ -58,58 +58,56 @@ export interface TestbedNode {
   readonly node: NodeName;
   readonly state: ProcessState;
   readonly pid: number | null;
-  /** How often it was started. */
+  /** The number of times that the node has been started. */
   readonly starts: number;
-  /** The other machine on which it runs, and whether that is gone; absent: this one. */
+  /** The remote host on which the node runs, if any. `lost` is set if that host was lost. */
   readonly machine?: string;
   readonly lost?: boolean;
 }
 
-/** Events that a testbed in a process of its own sends. */
+/** The events that a testbed in a separate process emits. */
 export type TestbedEvent = { readonly exit: Exit } | { readonly restarted: NodeName };
 
 export interface Testbed {
   onExit: (exit: Exit) => void;
-  /** Told of every start of a program after the first one of its node. */
+  /** Called whenever a node is restarted. */
   onRestart: (node: NodeName) => void;
-  /** Joins a client's connection to a port of a node. It is present if only the testbed can reach the nodes. */
+  /** Forwards a client's connection to a node's port. It is present if only the testbed can reach the nodes. */
   readonly forward?: (client: Socket, node: NodeName, port: number) => void;
-  /** Makes network and links. */
+  /** Creates the network and the links. */
   prepare(): Promise<readonly Place[]>;
   /**
-   * Makes room for a brand-new node while the others run: its address (and namespace or container, where
-   * nodes have one), and a link in both directions between it and every other node, through the link proxy if
-   * there is one. Starts nothing: `start` follows. The others are not told, since the new node dials them. A
-   * name that was used before is refused. If it throws, nothing is left of the node. Returns the places of
-   * all nodes as they are now, the new one last; each has all others as `peers`.
+   * Prepares a new node while the others are running: its address, its namespace or container, and links in both
+   * directions to every other node. It does not start the node, and does not notify the others, since the new node
+   * connects to them. A name that was used before is rejected, and a failure is rolled back. Returns the current
+   * placements of all nodes, with the new one last.
    */
   add(node: NodeName, clientPort: number): Promise<readonly Place[]>;
   /**
-   * Ends the program of a node and removes all that `prepare` or `add` made for it: links, address,
-   * namespace. The holder removes its data folder. Faults that strike other nodes too stay on for these, and
-   * can be undone. Does nothing if there is no such node.
+   * Stops a node and removes its links, address and namespace. The supervisor removes its data directory. Faults that
+   * also affect other nodes stay active for them and can still be healed. An unknown node is ignored.
    */
   remove(node: NodeName): Promise<void>;
-  /** Starts the program of a node for the first time. */
+  /** Starts a node for the first time. */
   start(node: NodeName, programs: Programs): Promise<void>;
-  /** Starts the program of a node again. False: it runs already. */
+  /** Restarts a node. Returns false if it is already running. */
   restart(node: NodeName): Promise<boolean>;
-  /** Ends a node's program in good order; `restart` starts it again. Nothing if it is down. */
+  /** Stops a node gracefully, if it is running. `restart` starts it again. */
   end(node: NodeName): Promise<void>;
-  /** Empties the data of a node that is down, if the holder cannot do that itself. */
+  /** Empties the data of a stopped node if the supervisor cannot do so itself. */
   empty?(node: NodeName): Promise<void>;
   nodes(): Promise<readonly TestbedNode[]>;
-  /** Stops a node's program. False: it does not run. This and the following functions reject if they fail. */
+  /** Pauses a node. Returns false if it is not running. This method and the following ones reject on failure. */
   pause(node: NodeName, fault: number): Promise<boolean>;
-  /** Resumes a node's program, unless another fault still pauses it. */
+  /** Resumes a node unless another fault still pauses it. */
   resume(node: NodeName, fault: number): Promise<void>;
-  /** Ends it without warning. False: it was down. */
+  /** Kills a node. Returns false if it was already down. */
   kill(node: NodeName): Promise<boolean>;
-  /** Applies a fault to its links, until `calm`. */
+  /** Applies a fault to its links until it is healed. */
   disturb(fault: Fault): Promise<void>;
   calm(id: number): Promise<Calmed>;
-  /** Resets the connections between the ends of the links. Returns how many. */
+  /** Resets the connections between the ends of the links and returns their number. */
   reset(links: readonly Link[]): Promise<number>;
-  /** Ends everything. Idempotent. Returns what could not be removed. */
+  /** Stops everything and returns whatever could not be removed. It is safe to call this more than once. */
   stop(): Promise<readonly string[]>;
 }

@@ -1,19 +1,17 @@
 /**
- * Clocks of nodes go wrong, by no more than leases allow for: the wall clock is off (`skew`), the monotonic
- * one jumps (`bump`), runs too fast or too slowly (`drift`), jumps to and fro (`strobe`).
+ * Clock faults that stay within the tolerance of leases. `skew` offsets the wall clock. The monotonic clock jumps under
+ * `bump`, runs fast or slow under `drift`, and jumps back and forth under `strobe`.
  */
 import type { Random } from '../../../base/random.ts';
 import { insidePrograms } from '../begin.ts';
 import { onSome } from '../draw.ts';
 import type { KindOfFault } from '../kind.ts';
 
-/** By how much the rate of a clock may be wrong at most for leases to be safe. */
+/** The maximum clock drift under which leases are safe. */
 const MAX_DRIFT_PPM = 2000;
-/**
- * The largest jump for which leases are safe, in ms: as much as the largest drift adds up to over a lease of 400 ms.
- */
+/** The largest jump under which leases are safe. It equals the maximum drift over a lease of 400 ms. */
 const MAX_JUMP_MS = 0.8;
-/** The smallest move of a clock that can be told apart from the time that it takes to read it, in µs. */
+/** The smallest clock offset that can be distinguished from the time needed to read the clock. */
 const LEAST_MOVE_US = 50;
 
 const HOUR_MS = 3_600_000;
@@ -29,9 +27,9 @@ export const clock: KindOfFault = {
   proof: { clockMovedUs: LEAST_MOVE_US, wallMovedMs: 1 },
   breaks: ({ shape, params: { offsetMs = 0, ratePpm = 0 } }) => {
     if (Math.abs(ratePpm) > MAX_DRIFT_PPM)
-      return `lets a clock drift by ${ratePpm} ppm: leases allow for ${MAX_DRIFT_PPM}`;
+      return `drifts a clock by ${ratePpm} ppm, but leases tolerate only ${MAX_DRIFT_PPM}`;
     if (shape !== 'skew' && Math.abs(offsetMs) > MAX_JUMP_MS)
-      return `moves a monotonic clock by ${offsetMs} ms at once: leases allow for ${MAX_JUMP_MS}`;
+      return `moves a monotonic clock by ${offsetMs} ms at once, but leases tolerate only ${MAX_JUMP_MS}`;
     return undefined;
   },
   begin: insidePrograms,

@@ -1,4 +1,4 @@
-/** Connections between nodes are lost once, when the fault begins: those of one node, of some pairs, or all. */
+/** Resets connections once, at the start of the fault: those of one node, of some pairs or of all nodes. */
 import { allLinks, cut, ofLinks, somePairs } from '../draw.ts';
 import type { KindOfFault } from '../kind.ts';
 
@@ -6,7 +6,7 @@ export const disconnect: KindOfFault = {
   needs: 'reset',
   costs: () => 'nothing',
   proof: { connectionsReset: 1 },
-  // Nothing is to be undone: the nodes dial again by themselves.
+  // There is nothing to heal, because the nodes reconnect on their own.
   *begin(on, { links }) {
     on.counters['connectionsReset'] = yield* links.reset(on.fault.links);
   },

@@ -1,6 +1,6 @@
 /**
- * Disks fail, and their nodes exit; or disks are slow. `atOnce` 1: the node writes something right away, instead of
- * when it next has to.
+ * Disk faults, which either make a node exit or slow it down. If `atOnce` is 1, the node writes immediately instead of
+ * waiting for its next write.
  */
 import type { Random } from '../../../base/random.ts';
 import { insidePrograms } from '../begin.ts';
@@ -45,7 +45,7 @@ export const disk: KindOfFault = {
   },
 };
 
-/** The node dies when it next writes its log, which is when the view changes: the fault lasts long enough for that. */
+/** The node dies at its next log write, which happens on a view change, so the fault lasts long enough for one. */
 function atNextView(disk: 'lose-unsynced' | 'torn'): ShapeOfFault {
   return {
     ends: true,
@@ -58,7 +58,7 @@ function atNextView(disk: 'lose-unsynced' | 'torn'): ShapeOfFault {
   };
 }
 
-/** Strikes one node, but never the only one, since it may die. */
+/** Selects one node, unless it is the only one, since it may die. */
 function onOne(params: (random: Random) => Params): Draw {
   return (random, nodes) =>
     nodes.length < 2 ? undefined : ofNodes([random.pick(nodes)], params(random));

@@ -1,6 +1,6 @@
 /**
- * Processes end without warning, and are started again on their old disks. `survivors`: at least this many other
- * nodes must hold the data at that moment; nodes are spared if need be.
+ * Kills processes and later restarts them with their existing disks. Nodes are spared if necessary, so that at least
+ * `survivors` other nodes have the data.
  */
 import type { NodeName } from '../../../base/operation.ts';
 import { each } from '../begin.ts';
@@ -11,12 +11,10 @@ import { holdersOf } from '../standing.ts';
 import type { Draw } from '../strike.ts';
 import { carryOut, told, type Work } from '../work.ts';
 
-/**
- * Times of a rolling kill, in ms: how long a node stays down, and how often to look whether it holds the data again.
- */
+/** How long a node stays down in a rolling kill, and how often to check whether it has recovered. */
 const DOWN_MS = 300;
 const LOOK_MS = 100;
-/** Enough for two or three nodes to die and come back, one after the other. */
+/** This is long enough for two or three nodes to die and recover in turn. */
 const ROLL_NS = 8e9;
 
 export const kill: KindOfFault = {
@@ -33,7 +31,7 @@ export const kill: KindOfFault = {
     if (!at.holdsTheDead) on.down = on.nodes;
     on.counters['killed'] = on.nodes.length;
     on.undo = function* () {
-      // Also starts nodes that were dead before: the fault that killed them left them down because this one was on.
+      // This also restarts nodes that an earlier fault killed and left down because this one was active.
       on.counters['restarted'] = yield* keeper.startAll(asked);
     };
   },
@@ -52,7 +50,7 @@ export const kill: KindOfFault = {
   },
 };
 
-/** Never strikes all nodes: a kill takes a node's memory, so another one must be left that holds the data. */
+/** Never selects all nodes, because a kill destroys a node's memory and another node must still have the data. */
 function butNotAll(group: Draw): Draw {
   return (random, nodes) => {
     const struck = group(random, nodes);
@@ -61,10 +59,7 @@ function butNotAll(group: Draw): Draw {
   };
 }
 
-/**
- * A rolling kill: one node after the other, again and again. The next one dies when the last one holds the data
- * again.
- */
+/** A rolling kill, which cycles through the nodes. Each is killed once the previous one has recovered its data. */
 class Roll {
   readonly #on: Applied;
   readonly #at: Place;
@@ -73,7 +68,7 @@ class Roll {
   readonly #killed = new Set<NodeName>();
   #turn = 0;
   #stopped = false;
-  /** A node is being killed, is down, or is being started. */
+  /** Whether a node is being killed, is down or is being restarted. */
   #busy = false;
   #whenFree: () => void = () => {};
 
@@ -84,7 +79,9 @@ class Roll {
     this.#order = on.nodes;
   }
 
-  /** Returns when the first node is dead, or if it may not die yet; the others follow in the background. */
+  /**
+   * Returns once the first node is dead, or immediately if it cannot be killed yet. The rest follow in the background.
+   */
   *begin(): Work<void> {
     const on = this.#on;
     Object.assign(on.counters, { killed: 0, restarted: 0 });
@@ -102,7 +99,7 @@ class Roll {
 
   *#goOn(first: NodeName | undefined): Work<void> {
     let struck = first;
-    // The end may come while a node is being killed: that one is brought back, too.
+    // The fault may be healed while a node is being killed. That node must be restarted too.
     while (!this.#stopped || struck !== undefined) {
       if (struck === undefined) yield* this.#at.sleep(LOOK_MS);
       else yield* this.#bringBack(struck);
@@ -110,7 +107,7 @@ class Roll {
     }
   }
 
-  /** Kills the next node. Undefined: it may not die now, or is down already. */
+  /** Kills the next node. Yields undefined if it must be spared for now or is already down. */
   *#strike(): Work<NodeName | undefined> {
     const on = this.#on;
     this.#busy = true;
@@ -148,7 +145,7 @@ class Roll {
     this.#whenFree();
   }
 
-  /** Returns when the last node was started again. */
+  /** Returns once the last killed node has been restarted. */
   *#stop(): Work<void> {
     this.#stopped = true;
     if (this.#busy) yield* told<void>((done) => (this.#whenFree = () => done()));

@@ -1,7 +1,7 @@
 /**
- * Bad links: `delay` (`delayMs`, `jitterMs`, `distribution`: see `distribution.ts`), `rate` (`kbit` per second), and
- * faults that strike `percent` of the packets: `reorder` (holds them for `delayMs` while others pass), `duplicate`,
- * `corrupt`.
+ * Degraded links. `delay` takes `delayMs`, `jitterMs` and `distribution`, and `rate` takes `kbit` per second.
+ * `reorder`, `duplicate` and `corrupt` affect `percent` of the packets, and `reorder` holds them for `delayMs` while
+ * others pass.
  */
 import { throughLinks } from '../begin.ts';
 import { DISTRIBUTIONS, distributionOf } from '../distribution.ts';

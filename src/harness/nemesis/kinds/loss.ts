@@ -1,4 +1,4 @@
-/** Packets are lost by chance: `percent` of them, in runs of `burst`. TCP sends them again, later. */
+/** Drops `percent` of the packets at random, in bursts of `burst`. TCP retransmits them later. */
 import { throughLinks } from '../begin.ts';
 import { onLinks } from '../draw.ts';
 import type { KindOfFault } from '../kind.ts';

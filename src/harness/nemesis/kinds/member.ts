@@ -1,12 +1,12 @@
 /**
- * Changes of the membership. Whether a change has happened is read from the members' statuses. One that does not
- * happen in time, since other faults are in its way, counts as without effect, not as an error.
+ * Membership changes. Their success is read from the members' statuses. A change that times out because other faults
+ * block it counts as ineffective rather than as an error.
  *
- * | shape | when applied | when undone |
+ * | shape | on injection | on heal |
  * | --- | --- | --- |
- * | leave | the node leaves in good order | it comes back |
- * | join | a brand-new node joins | it leaves and is removed |
- * | replace | the node is killed and loses its memory; a brand-new node joins, and the view no longer has the dead one | the dead one comes back on its old disk; the new one leaves and is removed |
+ * | leave | the node leaves gracefully | it rejoins |
+ * | join | a new node joins | it leaves and is removed |
+ * | replace | the node is killed, a new node joins, and the view drops the dead one | the old node rejoins; the new one leaves and is removed |
  */
 import { nodeId } from '../../../base/node-name.ts';
 import type { NodeName } from '../../../base/operation.ts';
@@ -15,7 +15,7 @@ import type { KindOfFault } from '../kind.ts';
 import type { Applied, Place } from '../place.ts';
 import { all, type Work } from '../work.ts';
 
-/** How long a node may take to become a member that serves, and to leave, in ms. */
+/** How long a node may take to join and start serving, and to leave. */
 export const COME_WITHIN_MS = 15_000;
 export const GO_WITHIN_MS = 10_000;
 
@@ -25,7 +25,7 @@ const SHAPES: Readonly<Record<string, (on: Applied, at: Place) => Work<void>>> =
   replace,
 };
 
-/** A member may leave only if the others are a majority. */
+/** A member may leave only if the rest still form a majority. */
 const mayLose = (nodes: readonly NodeName[]): boolean => nodes.length >= 3;
 
 export const member: KindOfFault = {
@@ -36,7 +36,7 @@ export const member: KindOfFault = {
   *begin(on, at) {
     const change = SHAPES[on.fault.shape];
     if (change === undefined)
-      throw new Error(`nothing here can carry out "member:${on.fault.shape}"`);
+      throw new Error(`this runtime does not support "member:${on.fault.shape}"`);
     on.counters['epochBefore'] = (yield* at.members.view()).epoch;
     yield* change(on, at);
     yield* seeEpoch(on, at);
@@ -66,7 +66,7 @@ function* join(on: Applied, at: Place): Work<void> {
 
 function* leave(on: Applied, at: Place): Work<void> {
   const names = on.nodes;
-  if (names.length === 0) throw new Error('name the node that leaves');
+  if (names.length === 0) throw new Error('expected the node that should leave');
   on.undo = function* () {
     const came = yield* all(names.map((name) => at.members.comes(name)));
     const missing = names.filter((_, i) => came[i] !== true);
@@ -81,7 +81,8 @@ function* leave(on: Applied, at: Place): Work<void> {
 
 function* replace(on: Applied, at: Place): Work<void> {
   const [old, ...others] = on.nodes;
-  if (old === undefined || others.length > 0) throw new Error('name the one node to replace');
+  if (old === undefined || others.length > 0)
+    throw new Error('expected exactly one node to replace');
   const comeBack = function* (): Work<boolean> {
     yield* at.start(old);
     return yield* at.members.comes(old);
@@ -105,21 +106,21 @@ function* replace(on: Applied, at: Place): Work<void> {
   };
   const came = yield* at.members.comes(name);
   let replaced = came && (yield* at.members.has(old, false));
-  // A log gives up a silent member only when somebody asks for a place.
+  // A log-based protocol evicts an unresponsive member only when another node asks to join.
   if (came && !replaced && (yield* at.members.goes(name)) && (yield* at.members.comes(name)))
     replaced = yield* at.members.has(old, false);
   on.counters['replaced'] = replaced ? 1 : 0;
 }
 
 /**
- * Removes a node that was added for the time of the fault. It leaves in good order, or else is removed by force,
- * unless no other node serves.
+ * Removes a node that was added for the duration of the fault. If it does not leave gracefully, it is removed by force,
+ * unless no other node is serving.
  */
 function* dismiss(on: Applied, at: Place, node: NodeName): Work<void> {
   const left = yield* at.members.goes(node);
   const statuses = (yield* at.statuses()) ?? [];
   if (!left && !statuses.some(({ id, state }) => id !== nodeId(node) && state === 'serving')) {
-    on.error = `${node} stays: no other node serves, and it may be the last that holds the data`;
+    on.error = `${node} was not removed: no other node is serving, so it may have the only copy of the data`;
     return;
   }
   on.counters['dismissed'] = left ? 1 : 0;
@@ -131,5 +132,5 @@ function* seeEpoch(on: Applied, at: Place): Work<void> {
 }
 
 function notBack(nodes: readonly NodeName[]): string {
-  return `${nodes.join(' ')} did not come back within ${COME_WITHIN_MS / 1000} s`;
+  return `${nodes.join(' ')} did not rejoin within ${COME_WITHIN_MS / 1000} s`;
 }

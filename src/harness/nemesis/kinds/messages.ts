@@ -1,6 +1,6 @@
 /**
- * Single messages of the protocol are lost, sent twice, reordered or delayed, which TCP alone would never do.
- * `percent`: how many of them; `delayMs`, `jitterMs`: how late they come.
+ * Loses, duplicates, reorders or delays individual protocol messages, which TCP alone never does. `percent` is the
+ * share of affected messages, and `delayMs` and `jitterMs` set their delay.
  */
 import { throughLinks } from '../begin.ts';
 import { onLinks, someDelay, someDelayMs } from '../draw.ts';
@@ -10,7 +10,7 @@ import type { Params } from '../strike.ts';
 
 type ShapeOfMessages = ShapeOfFault & { readonly effect: (params: Params) => Effect };
 
-/** Where several are on, they are applied in this order. A message that one of them holds does not reach the next. */
+/** Concurrent shapes apply in this order. A message that one of them holds back does not reach the next. */
 const shapes: Readonly<Record<string, ShapeOfMessages>> = {
   lose: {
     draw: onLinks((random) => ({ percent: random.between(10, 50) })),

@@ -1,4 +1,4 @@
-/** Groups of nodes that do not hear each other. */
+/** Network partitions. */
 import type { NodeName } from '../../../base/operation.ts';
 import type { Random } from '../../../base/random.ts';
 import { throughLinks } from '../begin.ts';
@@ -7,7 +7,7 @@ import type { KindOfFault } from '../kind.ts';
 import type { Link, Strike } from '../strike.ts';
 import { killOthers, restart } from './restart.ts';
 
-// A link that is listed in both directions is cut; in one direction alone it is mute.
+// A link that is listed in both directions is cut. One that is listed in a single direction is muted.
 const cuts = throughLinks(({ links }, from, to) => ({
   frames: { kind: links.some(([a, b]) => a === to && b === from) ? 'cut' : 'mute' },
   packets: { type: 'cut' },
@@ -35,7 +35,7 @@ export const partition: KindOfFault = {
   },
 };
 
-/** A group of `size` nodes against the rest; `nodes` names the smaller side. */
+/** Separates `size` nodes from the rest. The result's `nodes` is the smaller side. */
 function split(random: Random, nodes: readonly NodeName[], size: number): Strike | undefined {
   if (size < 1 || size >= nodes.length) return undefined;
   const order = random.shuffle(nodes);
@@ -44,7 +44,7 @@ function split(random: Random, nodes: readonly NodeName[], size: number): Strike
   return ofLinks(cut(left, right), left.length <= right.length ? left : right);
 }
 
-/** A random majority stays together; the rest, together too, is cut from it. */
+/** Separates a random minority from the majority. */
 function majority(random: Random, nodes: readonly NodeName[]): Strike | undefined {
   return nodes.length < 3
     ? undefined
@@ -52,9 +52,9 @@ function majority(random: Random, nodes: readonly NodeName[]): Strike | undefine
 }
 
 /**
- * Every node hears from exactly a majority (itself included), and no two hear from the same one. Links are cut in
- * both directions where a regular graph of that degree exists. With 3 or 7 nodes there is none (an odd number of
- * nodes of odd degree): the nodes then form a ring, and each stops hearing those that are too far away in it.
+ * Every node receives from exactly a majority, including itself, and no two nodes have the same majority. Links are cut
+ * in both directions if a regular graph of that degree exists. For 3 or 7 nodes it does not (an odd number of nodes of
+ * odd degree), so the nodes form a ring and each stops receiving from those that are too far away.
  */
 function majoritiesRing(random: Random, nodes: readonly NodeName[]): Strike | undefined {
   const n = nodes.length;
@@ -73,7 +73,7 @@ function majoritiesRing(random: Random, nodes: readonly NodeName[]): Strike | un
   return ofLinks(links);
 }
 
-/** Two halves that see each other only through one node, which sees all. */
+/** Splits the nodes into two halves that are connected only through one node. */
 function bridge(random: Random, nodes: readonly NodeName[]): Strike | undefined {
   if (nodes.length < 3) return undefined;
   const [middle, ...rest] = random.shuffle(nodes);
@@ -81,14 +81,14 @@ function bridge(random: Random, nodes: readonly NodeName[]): Strike | undefined 
   return ofLinks(cut(rest.slice(0, half), rest.slice(half)), middle === undefined ? [] : [middle]);
 }
 
-/** Whoever leads the membership when the fault begins is cut from all others. */
+/** Isolates the node that is the leader when the fault starts. */
 function leader(_: Random, nodes: readonly NodeName[]): Strike | undefined {
   return nodes.length < 2 ? undefined : ofNodes('leader');
 }
 
 /**
- * One group still hears another, which no longer hears it. In half of the cases each group is a single node. There
- * may be nodes in neither group.
+ * Cuts the links from one group to another but not the reverse. Half of the time each group is a single node. Some
+ * nodes may be in neither group.
  */
 function oneWay(random: Random, nodes: readonly NodeName[]): Strike | undefined {
   if (nodes.length < 2) return undefined;

@@ -1,4 +1,4 @@
-/** Processes are stopped (SIGSTOP), and later go on as if nothing had happened. */
+/** Pauses processes with SIGSTOP and resumes them later. */
 import type { Random } from '../../../base/random.ts';
 import { each } from '../begin.ts';
 import { perGroup } from '../draw.ts';
@@ -19,7 +19,7 @@ export const pause: KindOfFault = {
     const sinceUs = at.nowUs();
     on.counters['stopped'] = on.nodes.length;
     on.undo = function* () {
-      // Also resumes nodes that were paused before: the fault that paused them may have left that to this one.
+      // This also resumes nodes that an earlier fault paused and left paused because this one was active.
       yield* all(asked.map((node) => at.resume(node, id)));
       on.counters['stoppedMs'] = Math.round((at.nowUs() - sinceUs) / 1000);
     };
@@ -28,8 +28,8 @@ export const pause: KindOfFault = {
 };
 
 /**
- * Three in five pauses last about as long as a time-out of the membership (lease 400 ms, suspicion 500 ms, or one
- * after the other): a node that wakes up then has just lost a lease that it believes to hold, or is about to lose it.
+ * Three in five pauses last about as long as a membership timeout: the lease (400 ms), failure detection (500 ms) or
+ * their sum. The node then wakes up just as a lease that it believes it holds expires.
  */
 function aroundTimeouts(random: Random, struck: Strike): Strike {
   if (random.chance(2, 5)) return struck;

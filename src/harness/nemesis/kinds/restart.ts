@@ -1,6 +1,7 @@
 /**
- * `partition:restart`: one node is cut off and falls behind. In the last quarter of the fault all others are dead, and
- * they are back before it hears them again: what it missed they may now have only as a snapshot.
+ * Implements `partition:restart`. One node is isolated and falls behind. In the last quarter of the fault all other
+ * nodes are killed, and they restart before the partition heals, so the entries that it missed may now exist only in a
+ * snapshot.
  */
 import type { NodeName } from '../../../base/operation.ts';
 import type { Random } from '../../../base/random.ts';
@@ -18,9 +19,8 @@ export function restart(random: Random, nodes: readonly NodeName[]): Strike | un
 }
 
 /**
- * Kills those that still hear each other, once the links are cut; they are started again before the links are mended.
- * A fault by hand has no end that is known: there they die at once. Else this returns, and they die later, unless the
- * fault is undone before.
+ * Kills the nodes that are still connected, and restarts them before the links heal. A manual fault has no known end,
+ * so they are killed immediately. Otherwise they are killed later, unless the fault is healed first.
  */
 export function* killOthers(on: Applied, at: Place, keeper: Keeper): Work<void> {
   const { links, forNs } = on.fault;

@@ -1,6 +1,6 @@
 /**
- * Nodes get too little processor time, as if their CPU quota were used up: in each `periodMs` their processes stand
- * still for `percent` of the time. No node dies, but everything that has a time-out comes close to it.
+ * Starves nodes of CPU, as an exhausted quota would: their processes are paused for `percent` of every `periodMs`. No
+ * node dies, but every timeout comes close to expiring.
  */
 import { meanwhile } from '../begin.ts';
 import { perGroup } from '../draw.ts';
@@ -40,7 +40,7 @@ export const throttle: KindOfFault = {
     yield* stop();
     meanwhile(on, repeat());
   },
-  // Periods like those of CPU quotas, shorter than any time-out.
+  // The periods resemble those of CPU quotas and are shorter than any timeout.
   shapes: perGroup((random, struck) => ({
     ...struck,
     params: { percent: random.between(50, 95), periodMs: random.between(50, 250) },

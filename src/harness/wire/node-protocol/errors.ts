@@ -1,6 +1,6 @@
 /**
- * Errors that a node may answer with. After a definite one the request has not been carried out and never
- * will be; after any other it may have been, or may still be.
+ * The errors that a node may respond with. After a definite error, the request has not taken effect and never will.
+ * After any other, its outcome is indeterminate.
  */
 import type { Body } from './message.ts';
 
@@ -14,34 +14,31 @@ function kind(name: string, definite: boolean, means: string): ErrorKind {
   return { name, definite, means };
 }
 
-/** By their codes. */
+/** The error kinds, by code. */
 export const ERROR_KINDS: readonly (readonly [code: number, kind: ErrorKind])[] = [
-  [0, kind('timeout', false, 'it took too long')],
-  [1, kind('node-not-found', true, 'there is no node of that name')],
-  [10, kind('not-supported', true, 'this node does not do that')],
-  [11, kind('temporarily-unavailable', true, 'not now: try again')],
-  [12, kind('malformed-request', true, 'the request has not the form that it must have')],
-  [13, kind('crash', false, 'something went wrong inside the node')],
-  [14, kind('abort', true, 'the request was given up')],
-  [20, kind('key-does-not-exist', true, 'nothing was ever written there')],
-  [21, kind('key-already-exists', true, 'something is there already')],
-  [
-    22,
-    kind('precondition-failed', true, 'it is not as the request demands, such as "from" of cas'),
-  ],
-  [30, kind('txn-conflict', true, 'another transaction was in the way')],
+  [0, kind('timeout', false, 'the request timed out')],
+  [1, kind('node-not-found', true, 'the node does not exist')],
+  [10, kind('not-supported', true, 'the node does not support this operation')],
+  [11, kind('temporarily-unavailable', true, 'the node is temporarily unavailable; try again')],
+  [12, kind('malformed-request', true, 'the request is malformed')],
+  [13, kind('crash', false, 'an internal error occurred in the node')],
+  [14, kind('abort', true, 'the request was aborted')],
+  [20, kind('key-does-not-exist', true, 'the key does not exist')],
+  [21, kind('key-already-exists', true, 'the key already exists')],
+  [22, kind('precondition-failed', true, 'a precondition does not hold, such as "from" in a cas')],
+  [30, kind('txn-conflict', true, 'the transaction conflicted with another one')],
 ];
 const KINDS: ReadonlyMap<unknown, ErrorKind> = new Map(ERROR_KINDS);
 
 export const KEY_DOES_NOT_EXIST = 20;
 export const PRECONDITION_FAILED = 22;
 
-/** Codes that nobody knows may mean anything. */
+/** Looks up an error code. Unknown codes are indeterminate. */
 export function errorKind(code: unknown): ErrorKind {
   return KINDS.get(code) ?? kind('unknown', false, 'anything');
 }
 
-/** An answer of type `error`. */
+/** Thrown for a response of type `error`. */
 export class RpcError extends Error {
   override name = 'RpcError';
   readonly kind: ErrorKind;
@@ -57,12 +54,12 @@ export class RpcError extends Error {
   }
 }
 
-/** No answer came in time. */
+/** Thrown when no response arrives in time. */
 export class NoAnswer extends Error {
   override name = 'NoAnswer';
 }
 
-/** An answer that does not have the form that the protocol gives it. */
+/** Thrown for a response that violates the protocol's schema. */
 export class MalformedAnswer extends Error {
   override name = 'MalformedAnswer';
 }

@@ -1,17 +1,17 @@
-/** The forms that answers must have, and in words what is wrong with one that has another. */
+/** Validates responses against schemas and describes any mismatch. */
 import { MalformedAnswer, RpcError } from './errors.ts';
 import { isObject, wholeNumber } from './json.ts';
 import { type Body, shown } from './message.ts';
 
-/** What is wrong with a value; undefined: it has the form. */
+/** Validates a value. Returns a description of the problem, if any. */
 export type Form = (x: unknown) => string | undefined;
 
 export const anything: Form = (x) => (x === undefined ? 'is missing' : undefined);
 
 export const whole: Form = (x) =>
-  wholeNumber(x) === undefined ? `is ${shown(x)}; expected a whole number` : undefined;
+  wholeNumber(x) === undefined ? `is ${shown(x)}; expected an integer` : undefined;
 
-/** `null` passes: Go programs write it for an empty list. */
+/** Matches a list. `null` is accepted, because Go programs encode an empty list that way. */
 export function listOf(item: Form): Form {
   return (x) => {
     if (x === null) return undefined;
@@ -24,7 +24,7 @@ export function listOf(item: Form): Form {
   };
 }
 
-/** A list with just these items. */
+/** Matches a list with exactly these items. */
 export function tuple(...items: readonly Form[]): Form {
   return (x) => {
     if (!Array.isArray(x) || x.length !== items.length)
@@ -37,36 +37,36 @@ export function tuple(...items: readonly Form[]): Form {
   };
 }
 
-/** A JSON object from names to values of one form; `null` passes as an empty one. */
+/** Matches a JSON object whose values share one schema. `null` is accepted as an empty object. */
 export function mapOf(value: Form): Form {
   return (x) => {
     if (x === null) return undefined;
     if (!isObject(x)) return `is ${shown(x)}; expected an object`;
     for (const [name, each] of Object.entries(x)) {
       const wrong = value(each);
-      if (wrong !== undefined) return `has "${name}" that ${wrong}`;
+      if (wrong !== undefined) return `has a field "${name}" that ${wrong}`;
     }
     return undefined;
   };
 }
 
-/** Fields of an answer besides `type`, `in_reply_to` and `msg_id`. */
+/** The type of a response and its fields other than `type`, `in_reply_to` and `msg_id`. */
 export interface AnswerForm {
   readonly type: string;
   readonly fields?: Readonly<Record<string, Form>>;
 }
 
-/** The answer, if it is a good one. Throws `RpcError` or `MalformedAnswer`. */
+/** Returns the response if it is valid. Otherwise throws `RpcError` or `MalformedResponse`. */
 export function checkedAnswer(node: string, request: Body, answer: Body, form: AnswerForm): Body {
   if (answer.type === 'error') throw new RpcError(answer);
   const wrong = wrongWith(answer, form);
   if (wrong === undefined) return answer;
   throw new MalformedAnswer(
-    `${node} answered ${JSON.stringify(request)} with ${JSON.stringify(answer)}: ${wrong}`,
+    `${node} responded to ${JSON.stringify(request)} with ${JSON.stringify(answer)}: ${wrong}`,
   );
 }
 
-/** What is wrong with an answer; undefined: nothing. Fields that nobody asked for are wrong too. */
+/** Describes the problem with a response, if any. Unexpected fields are a problem too. */
 export function wrongWith(body: Body, { type, fields = {} }: AnswerForm): string | undefined {
   if (body.type !== type) return `"type" is ${shown(body.type)}; expected "${type}"`;
   for (const [name, form] of Object.entries(fields)) {
@@ -76,9 +76,9 @@ export function wrongWith(body: Body, { type, fields = {} }: AnswerForm): string
   const known = new Set(['type', 'in_reply_to', 'msg_id', ...Object.keys(fields)]);
   const more = Object.keys(body).filter((name) => !known.has(name));
   if (more.length > 0)
-    return `it has ${more.map((name) => `"${name}"`).join(', ')} besides; an answer does not send the request back`;
+    return `it has the unexpected ${more.length === 1 ? 'field' : 'fields'} ${more.map((name) => `"${name}"`).join(', ')}; a response must not echo the request`;
   const { msg_id: id } = body;
   return id === undefined || wholeNumber(id) !== undefined
     ? undefined
-    : `"msg_id" is ${shown(id)}; expected a whole number`;
+    : `"msg_id" is ${shown(id)}; expected an integer`;
 }

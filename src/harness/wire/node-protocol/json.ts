@@ -1,14 +1,14 @@
 /**
- * JSON as nodes write it, without loss: a number that JavaScript would round or write otherwise (ids of 64
- * bits, 1.0) keeps the text in which it came. Values are compared deeply, whatever the order of their keys.
+ * Parses JSON losslessly. A number that JavaScript would round or reformat, such as a 64-bit id or 1.0, keeps its
+ * original text. Values are compared deeply, regardless of key order.
  */
 
-/** A number in the text in which it came. */
+/** A number that keeps its original text. */
 interface RawNumber {
   readonly rawJSON: string;
 }
 
-/** Not yet in the declarations of the language. */
+/** These functions are missing from TypeScript's declarations. */
 const Exact = JSON as unknown as {
   rawJSON(text: string): RawNumber;
   isRawJSON(x: unknown): x is RawNumber;
@@ -18,10 +18,10 @@ const Exact = JSON as unknown as {
   ): unknown;
 };
 
-/** Numbers that may not come out as they went in: long ones, fractions, exponents. */
+/** Matches numbers that might not round-trip: long integers, fractions, exponents and negative zero. */
 const UNSURE = /\d{16}|\d\.\d|\d[eE]|-0/;
 
-/** Throws a `SyntaxError`. */
+/** Parses JSON losslessly. Throws a `SyntaxError` on invalid input. */
 export function parseJson(text: string): unknown {
   if (!UNSURE.test(text)) return JSON.parse(text) as unknown;
   return Exact.parse(text, (_, x, { source }) =>
@@ -31,13 +31,13 @@ export function parseJson(text: string): unknown {
   );
 }
 
-/** The text of a whole number, however long; undefined: it is none. */
+/** Returns the text of an integer of any size, or undefined for any other value. */
 export function wholeNumber(x: unknown): string | undefined {
   const text = typeof x === 'number' ? String(x) : Exact.isRawJSON(x) ? x.rawJSON : '';
   return /^-?\d+$/.test(text) ? text : undefined;
 }
 
-/** A number that was kept as text; undefined: it is something else. */
+/** Returns the original text of a raw number, or undefined for any other value. */
 export function rawNumber(x: unknown): string | undefined {
   return Exact.isRawJSON(x) ? x.rawJSON : undefined;
 }
@@ -46,7 +46,7 @@ export function isObject(x: unknown): x is Record<string, unknown> {
   return typeof x === 'object' && x !== null && !Array.isArray(x) && !Exact.isRawJSON(x);
 }
 
-/** Equal for equal values, whatever the order of their keys. 1 and 1.0 are two values. */
+/** Returns a string that is equal for equal values, regardless of key order. 1 and 1.0 are distinct. */
 export function jsonKey(x: unknown): string {
   if (Array.isArray(x)) return `[${x.map(jsonKey).join()}]`;
   if (!isObject(x)) return JSON.stringify(x) ?? 'null';

@@ -4,7 +4,7 @@ import { anything, listOf, mapOf, tuple, whole, wrongWith } from './form.ts';
 import { jsonKey, parseJson, wholeNumber } from './json.ts';
 import { readMessage } from './message.ts';
 
-test('numbers come out as they went in, however long, and 1.0 is not 1', () => {
+test('round-trips numbers of any length and distinguishes 1.0 from 1', () => {
   for (const text of ['9007199254740993', '1.0', '-0', '1e3', '0.1', '[18446744073709551615,1]'])
     expect(JSON.stringify(parseJson(text))).toBe(text);
   expect(jsonKey(parseJson('1.0'))).not.toBe(jsonKey(1));
@@ -12,7 +12,7 @@ test('numbers come out as they went in, however long, and 1.0 is not 1', () => {
   expect(wholeNumber(parseJson('1.5'))).toBeUndefined();
 });
 
-test('any JSON is compared deeply, whatever the order of its keys', () => {
+test('compares JSON deeply, regardless of key order', () => {
   fc.assert(
     fc.property(fc.jsonValue(), (value) => {
       const turned = (x: unknown): unknown => {
@@ -31,7 +31,7 @@ test('any JSON is compared deeply, whatever the order of its keys', () => {
   );
 });
 
-test('a line is a message or a sentence says what is wrong with it; nothing is thrown', () => {
+test('parses a line or describes its problem, and never throws', () => {
   expect(readMessage('{"src":"n0","dest":"c1","body":{"type":"echo_ok"}}')).toMatchObject({
     dest: 'c1',
   });
@@ -47,7 +47,7 @@ test('a line is a message or a sentence says what is wrong with it; nothing is t
   );
 });
 
-test('answers have their fields and no others; null passes for an empty list', () => {
+test('requires exactly the expected fields in a response and accepts null as an empty list', () => {
   const form = { type: 'read_ok', fields: { messages: listOf(whole) } };
   expect(
     wrongWith({ type: 'read_ok', messages: [1, 2], msg_id: 3, in_reply_to: 1 }, form),

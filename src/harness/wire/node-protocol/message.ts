@@ -1,7 +1,4 @@
-/**
- * Messages as Maelstrom's nodes exchange them: one JSON object a line, from `src` to `dest`. What a line
- * that is none has wrong is said in a sentence.
- */
+/** Parses the messages that Maelstrom nodes exchange: one JSON object per line, from `src` to `dest`. */
 import { cut } from '../../../base/cut.ts';
 import { isObject, parseJson } from './json.ts';
 
@@ -18,15 +15,15 @@ export interface Message {
   readonly body: Body;
 }
 
-/** What a line says, or why it is no message. */
+/** Parses a line. Returns the message, or a description of why the line is invalid. */
 export function readMessage(line: string): Message | string {
   let found: unknown;
   try {
     found = parseJson(line);
   } catch {
-    return 'this is no JSON. Messages go to stdout, everything else to stderr';
+    return 'this is not JSON. Write messages to stdout and everything else to stderr';
   }
-  if (!isObject(found)) return 'a message is a JSON object with "src", "dest" and "body"';
+  if (!isObject(found)) return 'a message must be a JSON object with "src", "dest" and "body"';
   const { src, dest, body } = found;
   if (typeof src !== 'string') return `"src" is ${shown(src)}; expected the name of this node`;
   if (typeof dest !== 'string') return `"dest" is ${shown(dest)}; expected the name of a node`;
@@ -34,7 +31,7 @@ export function readMessage(line: string): Message | string {
   return { src, dest, body };
 }
 
-/** Clients are known by their names. */
+/** Client names begin with "c". */
 export function isClient(name: string): boolean {
   return name.startsWith('c');
 }
@@ -43,7 +40,7 @@ export function isOfClient({ src, dest }: Pick<Message, 'src' | 'dest'>): boolea
   return isClient(src) || isClient(dest);
 }
 
-/** A value in a sentence: short, and one line. */
+/** Formats a value for an error message, truncated to one short line. */
 export function shown(x: unknown, most = 80): string {
   if (x === undefined) return 'missing';
   return cut(JSON.stringify(x), most);

@@ -1,17 +1,17 @@
 /**
- * One node: a program that reads messages from stdin and writes messages to stdout, one a line. Its stderr goes
- * to a log; the last lines of both are kept for whoever has to say what went wrong.
+ * Runs a node that reads messages from stdin and writes messages to stdout, one per line. Its stderr goes to a log. The
+ * last lines of both streams are kept for error reports.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 
-/** Lines of stdout and stderr that are kept. */
+/** The number of recent stdout and stderr lines to keep. */
 const KEPT = 32;
-/** A line longer than this is no message. */
+/** A longer line is discarded. */
 const LINE_MAX = 64 << 20;
 
-/** Groups of nodes that run: none of them outlives this process. */
+/** The process groups of running nodes, which are killed when this process exits. */
 const running = new Set<number>();
 process.on('exit', () => {
   for (const pid of running) signalGroup(pid, 'SIGKILL');
@@ -21,7 +21,7 @@ function signalGroup(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(-pid, signal);
   } catch {
-    // It has gone already.
+    // The group has already exited.
   }
 }
 
@@ -29,35 +29,35 @@ export interface NodeOptions {
   readonly bin: string;
   readonly args: readonly string[];
   readonly logFile: string;
-  /** Default: that of this process. */
+  /** The default is this process's environment. */
   readonly env?: NodeJS.ProcessEnv;
   readonly onLine: (line: string) => void;
   readonly onError: (line: string) => void;
-  /** It ended although nobody stopped it. */
+  /** Called if the node exits unexpectedly. */
   readonly onExit: (how: string) => void;
 }
 
 export class NodeProcess {
   readonly #child: ChildProcess;
   readonly #log: number;
-  /** Whoever ended it. */
+  /** Resolves when the node has exited, for any reason. */
   readonly ended: Promise<void>;
   #stopping = false;
-  /** What came last on each. */
+  /** The most recent lines of stdout and of stderr. */
   readonly said: string[] = [];
   readonly logged: string[] = [];
-  /** What stands behind the last line break: a program that does not flush leaves it here. */
+  /** The output after the last newline, which reveals a program that does not finish its lines. */
   unfinished = '';
-  /** `with exit status 1`, once it has ended by itself. */
+  /** A phrase such as `with exit status 1`, once the node has exited unexpectedly. */
   how = '';
 
   constructor({ bin, args, logFile, env, onLine, onError, onExit }: NodeOptions) {
     this.#log = openSync(logFile, 'a');
-    // A group of its own, so that children of a shell script end with it.
+    // The node gets its own process group, so that the children of a shell script are killed with it.
     this.#child = spawn(bin, args, { cwd: tmpdir(), env, detached: true, stdio: 'pipe' });
     const { pid, stdin, stdout, stderr } = this.#child;
     if (pid !== undefined) running.add(pid);
-    // What goes wrong with a pipe shows when the program ends.
+    // Pipe errors surface when the process exits.
     stdin?.on('error', () => {});
     const lines = splitter((line) => {
       keep(this.said, line);
@@ -79,7 +79,7 @@ export class NodeProcess {
       });
       this.#child.once('close', (code, signal) => {
         closeSync(this.#log);
-        // What it started may run on.
+        // Its children may still be running.
         if (pid !== undefined) signalGroup(pid, 'SIGKILL');
         running.delete(pid as number);
         if (!this.#stopping)
@@ -98,7 +98,7 @@ export class NodeProcess {
     if (pid !== undefined) signalGroup(pid, name);
   }
 
-  /** Ends it with all that it started. */
+  /** Kills the node and its children. */
   async stop(): Promise<void> {
     this.#stopping = true;
     this.signal('SIGKILL');
@@ -111,7 +111,7 @@ function keep(lines: string[], line: string): void {
   if (lines.length > KEPT) lines.shift();
 }
 
-/** Calls `take` for each whole line; answers with what is left. */
+/** Returns a function that consumes text, calls `onLine` for each complete line and returns the remainder. */
 function splitter(take: (line: string) => void): (text: string) => string {
   let rest = '';
   return (text) => {

@@ -16,8 +16,8 @@ afterEach(() => {
 });
 
 /**
- * A client whose chosen builder is of the docker-container kind: what that builds is not among the images of
- * the engine, which holds the official one.
+ * Fakes a client whose selected builder uses the docker-container driver. Images built by it do not appear in the
+ * engine, which has the official image.
  */
 function engineWithForeignBuilder(flags: readonly string[]): Engine {
   const images = join(folder, 'images');
@@ -41,7 +41,7 @@ esac
 test.each([
   [['--host', 'x'], 'default'],
   [['--context', 'far'], 'far'],
-])('the base is built by the builder of the engine itself (%j)', async (flags, builder) => {
+])("builds the base image with the engine's own builder (%j)", async (flags, builder) => {
   vi.stubEnv('BUILDX_BUILDER', 'foreign');
   const engine = engineWithForeignBuilder(flags);
   expect(await ensureBase(engine, () => {})).toBe(baseTag());

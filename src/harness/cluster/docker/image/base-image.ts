@@ -1,6 +1,6 @@
 /**
- * The base of the image: Node, and the network programs that faults need. Made once per engine, from the official
- * Node image or, if no registry answers, from the programs of this machine.
+ * Builds the base image, which contains Node and the network tools that faults need. It is built once per engine from
+ * the official Node image or, if no registry is reachable, from this machine's binaries.
  */
 import { createHash } from 'node:crypto';
 import { UserError } from '../../../../base/user-error.ts';
@@ -11,27 +11,27 @@ import { BASE_STAGE, DOCKERFILE, OFFICIAL } from './dockerfile.ts';
 import { machineRoot } from './machine-root.ts';
 import { type TarEntry, tarOf } from './tar.ts';
 
-/** How long a registry may take until it begins to answer, in ms. */
+/** How long to wait for a registry's first response. */
 const ANSWER_WITHIN_MS = 4_000;
 export const PULL_WITHIN_MS = 600_000;
 const BUILD_WITHIN_MS = 300_000;
 const IMPORT_WITHIN_MS = 120_000;
-/** Raise it when the recipe changes. */
+/** Increment this when the way the base image is built changes. */
 const RECIPE = 4;
 
-/** Tag of the base for this Node and this recipe. */
+/** Returns the tag of the base image for this Node version and recipe. */
 export function baseTag(): string {
   const recipe = createHash('sha256').update(`${RECIPE} ${DOCKERFILE}`).digest('hex').slice(0, 8);
   return `hermes-base:${process.versions.node}-${recipe}`;
 }
 
-/** Makes the base if the engine has none. Returns its tag. Throws a `UserError`. */
+/** Builds the base image if the engine lacks it, and returns its tag. Throws a `UserError` on failure. */
 export async function ensureBase(engine: Engine, onStep: (text: string) => void): Promise<string> {
   const tag = baseTag();
   if (await hasImage(engine, tag)) return tag;
   const answers = (await hasImage(engine, OFFICIAL)) || (await pull(engine, onStep));
   if (answers && (await buildOnOfficial(engine, tag, onStep))) return tag;
-  onStep('image: no registry gives it, so made of what is on this machine');
+  onStep("image: no registry is reachable; building from this machine's files");
   await importMachine(engine, tag);
   return tag;
 }
@@ -42,13 +42,13 @@ export async function hasImage(engine: Engine, tag: string): Promise<boolean> {
     return true;
   } catch (error) {
     if (/no such image/i.test(stderrOf(error))) return false;
-    throw engineTrouble('look for its image', stderrOf(error), error as Error);
+    throw engineTrouble('look up an image', stderrOf(error), error as Error);
   }
 }
 
-/** False: no registry answers in time. */
+/** Pulls the official image. Returns false if no registry responds in time. */
 async function pull(engine: Engine, onStep: (text: string) => void): Promise<boolean> {
-  onStep(`image: asking the registry for ${OFFICIAL}`);
+  onStep(`image: contacting the registry for ${OFFICIAL}`);
   const answered = Promise.withResolvers<boolean>();
   const enough = new AbortController();
   const silence = setTimeout(() => answered.resolve(false), ANSWER_WITHIN_MS);
@@ -75,13 +75,13 @@ async function pull(engine: Engine, onStep: (text: string) => void): Promise<boo
   }
 }
 
-/** False: the packages could not be installed. */
+/** Builds the base on top of the official image. Returns false if the packages could not be installed. */
 async function buildOnOfficial(
   engine: Engine,
   tag: string,
   onStep: (text: string) => void,
 ): Promise<boolean> {
-  onStep('image: installing iptables and iproute2 in it');
+  onStep('image: installing iptables and iproute2');
   try {
     await build(engine, tag, 'base', DOCKERFILE, ['--target', BASE_STAGE]);
     return await hasImage(engine, tag);
@@ -90,7 +90,10 @@ async function buildOnOfficial(
   }
 }
 
-/** Builds an image of a Dockerfile alone. `kind`: for its label (`LABEL.image`). Throws `EngineFailed`. */
+/**
+ * Builds an image from a Dockerfile with no build context. `kind` becomes its `LABEL.image`. Throws `EngineError` on
+ * failure.
+ */
 export async function build(
   engine: Engine,
   tag: string,
@@ -104,8 +107,8 @@ export async function build(
     {
       input: dockerfile,
       timeoutMs: BUILD_WITHIN_MS,
-      // The builder that is part of the engine. Another one that the user may have chosen (`docker buildx use`) neither
-      // sees the engine's images nor stores its results there.
+      // Use the engine's built-in builder. A builder selected with `docker buildx use` neither sees the engine's images
+      // nor stores its results there.
       env: { BUILDX_BUILDER: flag === '--context' ? (context ?? 'default') : 'default' },
     },
   );
@@ -115,20 +118,20 @@ async function importMachine(engine: Engine, tag: string): Promise<void> {
   const [there, here] = await platforms(engine);
   if (there !== here) {
     throw new UserError(
-      `no registry gives ${OFFICIAL}, and this machine (${here}) cannot make an image for the engine (${there}).`,
-      `On a machine with access: docker pull ${OFFICIAL}; docker save, docker load bring it here.`,
+      `cannot pull ${OFFICIAL}, and this machine (${here}) cannot build an image for the engine (${there}).`,
+      `Run docker pull ${OFFICIAL} on a machine with registry access, and transfer it with docker save and docker load.`,
     );
   }
   await importFiles(engine, tag, await machineRoot(), [`LABEL ${LABEL.image}=base`]);
 }
 
-/** The platforms of the engine and of this machine, such as `linux/amd64`. */
+/** Returns the platforms of the engine and of this machine, such as `linux/amd64`. */
 export async function platforms(engine: Engine): Promise<readonly [string, string]> {
-  const there = await engine.step('say what it runs on', ['version', '--format', PLATFORM]);
+  const there = await engine.step('report its platform', ['version', '--format', PLATFORM]);
   return [there.trim(), `${process.platform}/${GO_ARCH[process.arch] ?? process.arch}`];
 }
 
-/** Makes an image that has these files and nothing else. */
+/** Creates an image that contains only these files. */
 export async function importFiles(
   engine: Engine,
   tag: string,

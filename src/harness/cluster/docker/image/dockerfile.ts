@@ -1,25 +1,25 @@
 /**
- * The image as a Dockerfile. hermes itself builds only its first stage. `docker/Dockerfile` has the same text, which
- * a test checks; it is repeated here because an installed package does not have that folder.
+ * The Dockerfile of the hermes image, of which hermes itself builds only the first stage. A test checks that it matches
+ * `docker/Dockerfile`. It is duplicated here because the published package omits that directory.
  */
 
-/** Where the base comes from while a registry answers. */
+/** The image from which the base is built when a registry is reachable. */
 export const OFFICIAL = 'node:24-bookworm-slim';
 
-/** Name of the first stage. */
+/** The name of the first build stage. */
 export const BASE_STAGE = 'base';
 
-export const DOCKERFILE = `# The image of hermes. It is made without you: the first "hermes cluster up --runtime docker" makes it.
-# By hand, in a clone, with Docker: npm ci && npm run build && docker build -t hermes -f docker/Dockerfile .
+export const DOCKERFILE = `# The hermes image. The first "hermes cluster up --runtime docker" builds it automatically.
+# To build it manually from a clone: npm ci && npm run build && docker build -t hermes -f docker/Dockerfile .
 
-# Node, and the programs by which faults are put into a container's network.
+# Node and the tools that inject network faults into a container.
 FROM ${OFFICIAL} AS ${BASE_STAGE}
 RUN apt-get update \\
  && apt-get install --yes --no-install-recommends iproute2 iptables \\
  && rm -rf /var/lib/apt/lists/* \\
  && mkdir /data
 
-# The program.
+# hermes itself.
 FROM ${BASE_STAGE} AS program
 COPY package.json /opt/hermes/
 COPY dist/src /opt/hermes/src

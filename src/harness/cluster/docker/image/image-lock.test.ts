@@ -17,7 +17,7 @@ afterEach(() => {
 
 const locks = (): string[] => readdirSync(join(cache, 'hermes'));
 
-test('one after another, and the second is told', async () => {
+test('serializes builds and notifies the waiting caller', async () => {
   const order: string[] = [];
   const said: string[] = [];
   const first = Promise.withResolvers<void>();
@@ -45,11 +45,11 @@ test('one after another, and the second is told', async () => {
   first.resolve();
   await Promise.all([one, two]);
   expect(order).toEqual(['one begins', 'elsewhere', 'one ends', 'two']);
-  expect(said).toEqual(['image: another hermes is making it']);
+  expect(said).toEqual(['image: waiting for another hermes process to build it']);
   expect(locks()).toEqual([]);
 });
 
-test('a failure frees it, and so does the end of its owner', async () => {
+test('releases the lock on failure and when its owner exits', async () => {
   const fail = withImageLock(
     'u',
     () => {},

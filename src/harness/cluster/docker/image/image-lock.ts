@@ -1,6 +1,6 @@
 /**
- * Lets only one process at a time make images on an engine. The lock is a file in this user's cache folder with the
- * owner's process id.
+ * Lets only one process at a time build images on an engine. The lock is a file in the user's cache directory that
+ * contains the owner's pid.
  */
 import { createHash } from 'node:crypto';
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -9,10 +9,10 @@ import { join } from 'node:path';
 import { makeFolder } from '../../../../history/make-folder.ts';
 
 const LOOK_EVERY_MS = 100;
-/** A lock that is older is ignored. Two processes that make the same image only do the work twice. */
+/** An older lock is ignored. This is safe, because two processes that build the same image merely duplicate work. */
 const STALE_MS = 15 * 60_000;
 
-/** Runs `work` while no other process makes images on the engine with this URL. */
+/** Runs `work` while holding the image lock of the engine with this URL. */
 export async function withImageLock<T>(
   url: string,
   onStep: (text: string) => void,
@@ -21,7 +21,7 @@ export async function withImageLock<T>(
   const file = lockFile(url);
   let said = false;
   while (!take(file)) {
-    if (!said) onStep('image: another hermes is making it');
+    if (!said) onStep('image: waiting for another hermes process to build it');
     said = true;
     await new Promise((resolve) => setTimeout(resolve, LOOK_EVERY_MS));
   }
@@ -32,7 +32,7 @@ export async function withImageLock<T>(
   }
 }
 
-/** The folder with the locks, and with what was measured of engines. */
+/** Returns the directory that holds locks and cached engine probes, creating it if necessary. */
 export function cacheFolder(): string {
   const cache =
     process.env['XDG_CACHE_HOME'] ||
@@ -47,7 +47,7 @@ function lockFile(url: string): string {
   return join(cacheFolder(), `image-${name}.lock`);
 }
 
-/** True: this process has the lock now. Removes the lock of a process that is gone. */
+/** Tries to acquire the lock and returns whether it succeeded. A stale lock is removed for the next attempt. */
 function take(file: string): boolean {
   try {
     writeFileSync(file, `${process.pid}\n`, { flag: 'wx' });
@@ -64,7 +64,7 @@ function isStale(file: string): boolean {
   try {
     const pid = Number(readFileSync(file, 'utf8'));
     if (Date.now() - statSync(file).mtimeMs > STALE_MS) return true;
-    // The file is empty: its owner is about to write its id.
+    // An empty file means that the owner is about to write its pid.
     if (!(pid > 0)) return false;
     process.kill(pid, 0);
     return false;

@@ -16,11 +16,11 @@ const PACKAGES = packagesOf(
   ].join('\n'),
 );
 
-test('what a package needs comes with it, by another name too, and the essential ones', () => {
+test('includes dependencies, virtual packages and essential packages', () => {
   const names = closureOf(PACKAGES, ['store'])?.map(({ name }) => name);
   expect(names?.toSorted()).toEqual(['java', 'lib', 'post', 'shell', 'store']);
 });
 
-test('a package that was removed is not there', () => {
+test('treats a removed package as not installed', () => {
   expect(closureOf(PACKAGES, ['store', 'runtime'])).toBeUndefined();
 });

@@ -1,6 +1,6 @@
 /**
- * Packages of Debian that are installed on this machine, as files of an image: those that are asked for, all that
- * they depend on, and the essential ones.
+ * Collects the files of Debian packages installed on this machine for an image: the requested packages, their
+ * dependencies and the essential packages.
  */
 import { lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,18 +13,21 @@ export interface Package {
   readonly name: string;
   readonly version: string;
   readonly essential: boolean;
-  /** Other package names for which it can stand in. */
+  /** The virtual packages that it provides. */
   readonly provides: readonly string[];
-  /** For each dependency, the names of the packages that fulfil it; one is enough. */
+  /** The dependencies, each as a list of alternatives. */
   readonly needs: readonly (readonly string[])[];
 }
 
 const FIELDS = ['Package', 'Version', 'Essential', 'Provides', 'Pre-Depends', 'Depends'];
 const FORMAT = `\${db:Status-Abbrev}\t${FIELDS.map((field) => `\${${field}}`).join('\t')}\n`;
-/** Files that nobody reads in a container. */
+/** Matches documentation and locale files, which a container does not need. */
 const LEFT_OUT = /^\/usr\/share\/(?:doc|man|info|locale|lintian|bug)\//;
 
-/** Undefined: not all of them are installed, or this is no Debian. */
+/**
+ * Returns the named packages and their dependencies, or undefined if one is not installed or this is not a Debian
+ * system.
+ */
 export async function installedPackages(
   names: readonly string[],
 ): Promise<readonly Package[] | undefined> {
@@ -50,13 +53,16 @@ export function packagesOf(said: string): readonly Package[] {
   });
 }
 
-/** `a (>= 1) | b, c:any` → a or b, and c. */
+/** Parses a dependency list. For example, `a (>= 1) | b, c:any` becomes `[[a, b], [c]]`. */
 function namesIn(text: string): string[][] {
   const groups = text.split(',').filter((group) => group.trim() !== '');
   return groups.map((group) => group.split('|').map((each) => each.trim().replace(/[\s(:].*/, '')));
 }
 
-/** These packages, the essential ones, and all that they need. Undefined: one that was named is not there. */
+/**
+ * Returns the named and the essential packages with their transitive dependencies, or undefined if a named package is
+ * missing.
+ */
 export function closureOf(
   packages: readonly Package[],
   names: readonly string[],
@@ -70,7 +76,7 @@ export function closureOf(
     ...(wanted as Package[]),
     ...packages.filter(({ essential }) => essential),
   ]);
-  // The loop also visits what is added during it.
+  // The loop also visits packages that are added while it runs.
   for (const { needs } of found)
     for (const group of needs) {
       const one = group.map(find).find((each) => each !== undefined);
@@ -79,7 +85,7 @@ export function closureOf(
   return [...found];
 }
 
-/** All files of the packages, and the links by which Debian chooses between alternatives. */
+/** Returns all files of the packages, plus the symlinks of Debian's alternatives system. */
 export async function filesOf(packages: readonly Package[]): Promise<readonly TarEntry[]> {
   const said = await tool(['dpkg-query', '--listfiles', ...packages.map(({ name }) => name)]);
   const paths = new Set(said.split('\n').filter((path) => path.startsWith('/') && path !== '/.'));
@@ -88,7 +94,7 @@ export async function filesOf(packages: readonly Package[]): Promise<readonly Ta
 
 function entryOf(path: string): TarEntry[] {
   const found = lstatSync(path, { throwIfNoEntry: false });
-  // Links such as `/lib` come from `mergedFolders`.
+  // Top-level symlinks such as `/lib` are added by `usrMergeLinks`.
   if (found === undefined || (found.isSymbolicLink() && path.indexOf('/', 1) < 0)) return [];
   const [inside, mode] = [merged(path).slice(1), found.mode & 0o1777];
   if (found.isSymbolicLink()) return [{ path: inside, content: { link: readlinkSync(path) } }];
@@ -99,8 +105,8 @@ function entryOf(path: string): TarEntry[] {
 const CHOICES = '/var/lib/dpkg/alternatives';
 
 /**
- * The links by which Debian chooses a program, such as `/usr/bin/java` → `/etc/alternatives/java` → a file of a
- * package. The two links themselves belong to no package.
+ * Returns the symlinks of Debian's alternatives system, such as `/usr/bin/java` → `/etc/alternatives/java` → a packaged
+ * file. Neither link belongs to a package.
  */
 function alternatives(paths: ReadonlySet<string>): string[] {
   return readdirSync(CHOICES).flatMap((name) => {

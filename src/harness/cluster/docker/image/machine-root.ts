@@ -1,6 +1,6 @@
 /**
- * The root file system of an image, made of files of this machine: Node, the network programs that faults need, and
- * every library that they load. Used where no registry answers. Linux only.
+ * Assembles a root file system from this machine's files: Node, the network tools that faults need, and their shared
+ * libraries. It is used when no registry is reachable, and works only on Linux.
  */
 import { existsSync, readdirSync, readlinkSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
@@ -9,21 +9,20 @@ import { findTool, tool } from '../../netns/tool.ts';
 import { INSIDE } from '../inside-paths.ts';
 import type { TarEntry } from './tar.ts';
 
-/** The network programs that faults need. */
 const NETWORK = ['ip', 'tc', 'ss'] as const;
 const IPTABLES = ['iptables', 'iptables-save', 'iptables-restore'] as const;
 /** This library loads its plugins by name, so `ldd` does not list them. */
 const PLUGIN_LIBRARY = /\/libxtables\.so/;
-/** Distributions of delays, which `tc` reads by name; where they lie depends on how it was built. */
+/** The directories that may hold the delay distribution tables of `tc`. The location depends on how it was built. */
 const TABLES_OF_TC = ['/usr/lib/tc', '/lib/tc', '/usr/lib64/tc', '/usr/share/tc'];
 
-/** Every file of the root. Throws a `UserError` that names what is missing. */
+/** Returns every file of the root file system. Throws a `UserError` that lists any missing tools. */
 export async function machineRoot(): Promise<TarEntry[]> {
   const missing = [...NETWORK, ...IPTABLES].filter((name) => findTool(name) === undefined);
   if (missing.length > 0) {
     throw new UserError(
-      `no registry answers, and this machine lacks ${missing.join(', ')} for an image of its own.`,
-      'Install them, on Debian by: apt-get install iproute2 iptables. Or pull node:24-bookworm-slim.',
+      `no registry is reachable, and an image cannot be built locally without ${missing.join(', ')}.`,
+      'Install them (on Debian: apt-get install iproute2 iptables), or pull node:24-bookworm-slim.',
     );
   }
   const programs = new Map<string, string>([[INSIDE.node, realpathSync(process.execPath)]]);
@@ -50,7 +49,7 @@ export async function machineRoot(): Promise<TarEntry[]> {
   ];
 }
 
-/** Folders and files that every root has. */
+/** Returns the directories and files that every root file system needs. */
 export function skeleton(): TarEntry[] {
   const text = (path: string, lines: readonly string[]): TarEntry => ({
     path,
@@ -71,7 +70,10 @@ export function skeleton(): TarEntry[] {
   ];
 }
 
-/** `/lib` and the like, where they are links into `/usr` here: programs know files by either path. */
+/**
+ * Returns `/lib`, `/bin` and the like if they are symlinks into `/usr` on this machine, because programs refer to files
+ * by either path.
+ */
 export function mergedFolders(): TarEntry[] {
   return ['lib', 'lib32', 'lib64', 'bin', 'sbin'].flatMap((path): TarEntry[] => {
     try {
@@ -82,12 +84,12 @@ export function mergedFolders(): TarEntry[] {
   });
 }
 
-/** The path, with all links in its folder resolved. */
+/** Resolves the symlinks in a path's directory, but not in its last component. */
 export function merged(path: string): string {
   return join(realpathSync(dirname(path)), basename(path));
 }
 
-/** These programs and all shared libraries that they load, each where it is here. */
+/** Returns the programs and their shared libraries, at the same paths as on this machine. */
 export async function withLibraries(programs: readonly string[]): Promise<TarEntry[]> {
   const paths = [...programs, ...(await librariesOf(programs))];
   return [...new Map(paths.map((path) => [merged(path), path]))].map(([inside, path]) =>
@@ -104,21 +106,24 @@ function real(name: string): string {
   return realpathSync(findTool(name) as string);
 }
 
-/** Paths of all shared libraries that these files load at their start, the loader among them. */
+/** Returns the shared libraries that these files load at startup, including the dynamic loader. */
 async function librariesOf(files: readonly string[]): Promise<string[]> {
   if (files.length === 0) return [];
   const found = new Set<string>();
   const said = await tool(['ldd', ...files], { timeoutMs: 60_000 });
   for (const line of said.split('\n')) {
     const missing = /^\s*(\S+) => not found/.exec(line);
-    if (missing !== null) throw new Error(`a program needs ${missing[1]}, which is not there`);
+    if (missing !== null) throw new Error(`the shared library ${missing[1]} was not found`);
     const path = /^\s*(?:\S+ => )?(\/\S+) \(0x/.exec(line)?.[1];
     if (path !== undefined) found.add(path);
   }
   return [...found];
 }
 
-/** Matches and targets of iptables, in a folder beside its library: by either path, since /lib may be a link. */
+/**
+ * Returns the iptables extensions, which are in a directory next to libxtables. Both paths are tried, because /lib may
+ * be a symlink.
+ */
 function pluginsOf(libraries: readonly string[]): string[] {
   const folders = libraries
     .filter((path) => PLUGIN_LIBRARY.test(path))
@@ -127,7 +132,7 @@ function pluginsOf(libraries: readonly string[]): string[] {
   return filesIn(folders, '.so');
 }
 
-/** The files with this ending in the first of the folders that is there. */
+/** Returns the files with this suffix in the first of the directories that exists. */
 function filesIn(folders: readonly string[], ending: string): string[] {
   const folder = folders.find((each) => existsSync(each));
   if (folder === undefined) return [];

@@ -13,7 +13,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-test('what containers run, and nothing beside: no tests, no commands, no checker', () => {
+test('includes only what containers run, without tests, commands or checkers', () => {
   const paths = programFiles()
     .entries()
     .map(({ path }) => path);
@@ -24,7 +24,7 @@ test('what containers run, and nothing beside: no tests, no commands, no checker
   expect(paths.filter((path) => /\.(test|case|ts)\b|checkers|\/run\/|tui/.test(path))).toEqual([]);
 });
 
-test('it runs as it stands', async () => {
+test('produces files that run unmodified', async () => {
   const chunks: Uint8Array[] = [];
   for await (const chunk of tarOf(programFiles().entries())) chunks.push(chunk);
   execFileSync('tar', ['-xf', '-', '-C', folder], { input: Buffer.concat(chunks) });
@@ -34,7 +34,7 @@ test('it runs as it stands', async () => {
   expect(run).toThrow(/Unknown option '--nonsense'/);
 });
 
-test('another program is another hash, the same one the same', () => {
+test('changes the hash only when the code changes', () => {
   const copy = join(folder, 'src');
   cpSync(SOURCE, copy, {
     recursive: true,
@@ -49,16 +49,18 @@ test('another program is another hash, the same one the same', () => {
   expect(programFiles(copy).hash).not.toBe(programFiles().hash);
 });
 
-test('an import that no container has is an error, not a container that does not start', () => {
+test('rejects an import that would be missing in a container', () => {
   const copy = join(folder, 'src');
   cpSync(SOURCE, copy, { recursive: true, filter: (path) => !/\.test\.tsx?$/.test(path) });
   writeFileSync(join(folder, 'package.json'), readFileSync(join(SOURCE, '../package.json')));
   const main = join(copy, 'kv/server/main.ts');
   writeFileSync(main, `import 'execa';\n${readFileSync(main, 'utf8')}`);
-  expect(() => programFiles(copy)).toThrow(/imports execa, which no container has/);
+  expect(() => programFiles(copy)).toThrow(
+    /imports execa, but packages are not available in containers/,
+  );
 });
 
-test('the Dockerfile in the repository is the one that is used', () => {
+test('keeps the embedded Dockerfile identical to docker/Dockerfile', () => {
   const file = new URL('../../../../../docker/Dockerfile', import.meta.url);
   expect(readFileSync(file, 'utf8')).toBe(DOCKERFILE);
 });

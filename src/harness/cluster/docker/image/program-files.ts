@@ -1,19 +1,19 @@
 /**
- * The part of hermes that runs in containers, as files of the image: the programs that are started there, and all
- * that they import. Works with the sources and with a build.
+ * Collects the part of hermes that runs in containers: the entry points and everything that they import. It works both
+ * from source and from a build.
  */
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
-import module from 'node:module'; // no name that Node 20 lacks: the library is to say there what it needs
+import module from 'node:module'; // A named import would fail on Node 20 before the version check could explain why.
 import { dirname, extname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { insidePath } from '../inside-paths.ts';
 import type { TarEntry } from './tar.ts';
 
-/** The folder of sources to which this file belongs: `src`, or `dist/src` when built. */
+/** The source root of this file: `src`, or `dist/src` in a build. */
 export const SOURCE = fileURLToPath(new URL('../../../..', import.meta.url)).replace(/\/$/, '');
 
-/** What is started in containers, below SOURCE, without the extension. */
+/** The entry points that run in containers, relative to SOURCE and without the extension. */
 const ENTRIES = [
   'kv/server/main',
   'harness/cluster/docker/inside/launch',
@@ -23,7 +23,7 @@ const ENTRIES = [
   'harness/cluster/docker/inside/by-hand',
 ] as const;
 
-/** What is started on other machines. */
+/** The entry points that run on remote hosts. */
 export const HOST_ENTRIES = [
   'kv/server/main',
   'harness/cluster/hosts/inside/look',
@@ -33,13 +33,13 @@ export const HOST_ENTRIES = [
 ] as const;
 
 export interface ProgramFiles {
-  /** Hash of paths and contents: changes when, and only when, what runs in containers changes. */
+  /** A hash of the paths and contents, which changes exactly when the shipped code changes. */
   readonly hash: string;
-  /** The files for the image, always as JavaScript. */
+  /** Returns the files for the image, always as JavaScript. */
   readonly entries: () => TarEntry[];
 }
 
-/** Reads these programs and all that they import. Throws if an import leads nowhere, or to a package. */
+/** Reads the entry points and their transitive imports. Throws if an import is missing or names a package. */
 export function programFiles(
   source: string = SOURCE,
   started: readonly string[] = ENTRIES,
@@ -55,7 +55,7 @@ export function programFiles(
   }
   const named = [...files].map(([path, text]): [string, string] => {
     const inside = insidePath(path, source);
-    if (inside === undefined) throw new Error(`${path} is not below ${source}`);
+    if (inside === undefined) throw new Error(`${path} is outside ${source}`);
     return [inside, text];
   });
   named.push(['/opt/hermes/package.json', packageText(source)]);
@@ -70,21 +70,21 @@ export function programFiles(
   };
 }
 
-/** Raise it when files are translated in another way. */
+/** Increment this when the way files are transformed changes. */
 const RECIPE = 1;
 
 function entryOf(path: string, text: string): TarEntry {
   return { path: path.slice(1), content: { bytes: Buffer.from(text, 'utf8') } };
 }
 
-/** Removes types, and makes imports name `.js` files, so that no container has to do it at its start. */
+/** Strips types and rewrites imports to `.js`, so that containers need not do so at startup. */
 function strip(text: string): string {
   if (text.startsWith('{')) return text;
   const plain = module.stripTypeScriptTypes(text);
   return plain.replaceAll(IMPORT, (all) => all.replace(/\.ts'/, ".js'"));
 }
 
-/** Silences Node's warning that stripping types is experimental. Every start from the sources relies on it anyway. */
+/** Suppresses Node's warning that type stripping is experimental. Running from source relies on that feature anyway. */
 function quietly<T>(work: () => T): T {
   const { emitWarning } = process;
   process.emitWarning = () => {};
@@ -95,7 +95,7 @@ function quietly<T>(work: () => T): T {
   }
 }
 
-/** `import … from 'x'`, `export … from 'x'`, `import 'x'`, `import('x')`; not those of types alone. */
+/** Matches `import … from 'x'`, `export … from 'x'`, `import 'x'` and `import('x')`, but not type-only imports. */
 const IMPORT =
   /^(?:import|export)\s+(?!type\b)(?:[^'"`;]*?\sfrom\s+)?'([^']+)'|\bimport\(\s*'([^']+)'\s*\)/gm;
 
@@ -104,18 +104,19 @@ function importsOf(text: string, path: string): string[] {
   for (const [, still, moving] of text.matchAll(IMPORT)) {
     const name = still ?? moving ?? '';
     if (name.startsWith('node:')) continue;
-    if (!name.startsWith('.')) throw new Error(`${path} imports ${name}, which no container has`);
+    if (!name.startsWith('.'))
+      throw new Error(`${path} imports ${name}, but packages are not available in containers`);
     found.push(resolve(dirname(path), name));
   }
   return found;
 }
 
-/** The image's package.json: it makes the files ES modules, and has the version. */
+/** Returns the image's package.json, which marks the files as ES modules and records the version. */
 function packageText(source: string): string {
   const file = ['../package.json', '../../package.json']
     .map((up) => join(source, up))
     .find((path) => existsSync(path));
-  if (file === undefined) throw new Error(`there is no package.json above ${source}`);
+  if (file === undefined) throw new Error(`no package.json found above ${source}`);
   const { name, version, type } = JSON.parse(readFileSync(file, 'utf8')) as Record<string, string>;
   return `${JSON.stringify({ name, version, type })}\n`;
 }

@@ -1,6 +1,6 @@
 /**
- * The image of a cluster's containers: the base and, as a thin layer, the part of this program that runs
- * there. Its tag is the hash of what is in it, so that a changed program gives another image by itself.
+ * Builds the image of a cluster's containers: the base image plus a thin layer with the hermes code that runs there.
+ * The tag is a hash of the contents, so changed code gets a new image automatically.
  */
 import { UserError } from '../../../../base/user-error.ts';
 import { type Engine, engineVersion, stderrOf } from '../engine.ts';
@@ -14,15 +14,15 @@ import { tarOf } from './tar.ts';
 
 const REPOSITORY = 'hermes';
 const LATEST = `${REPOSITORY}:latest`;
-/** How many unused images of other versions are kept, for people who switch between branches. */
+/** The number of unused images of other versions to keep, for users who switch between branches. */
 const KEPT = 3;
 
-/** Tag of the image of this program. */
+/** Returns the image tag for the current code. */
 export function imageTag(files: ProgramFiles = programFiles()): string {
   return `${REPOSITORY}:${files.hash}-${baseTag().split('-').at(-1)}`;
 }
 
-/** Makes the image if the engine has none of this program. Returns its tag. Throws a `UserError`. */
+/** Builds the image if the engine lacks it, and returns its tag. Throws a `UserError` on failure. */
 export async function ensureImage(
   engine: Engine,
   onStep: (text: string) => void,
@@ -33,10 +33,10 @@ export async function ensureImage(
   if (await hasImage(engine, tag)) return tag;
   await engineVersion(engine);
   await withImageLock(engine.address.url, onStep, async () => {
-    // Another process may have made it while this one waited.
+    // Another process may have built the image while this one waited for the lock.
     if (await hasImage(engine, tag)) return;
     const base = await ensureBase(engine, onStep);
-    onStep('image: adding this program');
+    onStep('image: adding hermes');
     await addProgram(engine, base, tag, files);
     await removeOld(engine, tag);
   });
@@ -44,8 +44,8 @@ export async function ensureImage(
 }
 
 /**
- * Copies the files into a container that never runs, and makes an image of it. This needs no builder and no shared
- * folder.
+ * Copies the files into a container that is never started, and commits it as an image. This needs neither a builder nor
+ * a shared directory.
  */
 async function addProgram(
   engine: Engine,
@@ -54,12 +54,12 @@ async function addProgram(
   { entries }: ProgramFiles,
 ): Promise<void> {
   const labels = labelFlags({ [LABEL.image]: 'building' });
-  const made = await engine.step('make an image', ['create', ...labels, base, 'none']);
+  const made = await engine.step('create an image', ['create', ...labels, base, 'none']);
   const container = made.trim();
   try {
     const copy = ['cp', '--archive', '-', `${container}:/`];
-    await engine.step('copy this program into an image', copy, { input: tarOf(entries()) });
-    const launch = `${INSIDE.source}/cluster/docker/inside/launch.js`;
+    await engine.step('copy hermes into an image', copy, { input: tarOf(entries()) });
+    const launch = `${INSIDE.source}/harness/cluster/docker/inside/launch.js`;
     const changes = [
       `ENTRYPOINT ["${INSIDE.node}","--disable-warning=ExperimentalWarning","${launch}"]`,
       'CMD []',
@@ -67,20 +67,20 @@ async function addProgram(
       'WORKDIR /',
       `LABEL ${LABEL.image}=program`,
     ].flatMap((change) => ['--change', change]);
-    await engine.step('store an image', ['commit', ...changes, container, tag]);
-    // The tag that `docker/compose.yaml` uses.
+    await engine.step('commit an image', ['commit', ...changes, container, tag]);
+    // `docker/compose.yaml` refers to the image by this tag.
     await engine.call(['tag', tag, LATEST]);
   } catch (error) {
     const stderr = stderrOf(error);
     throw error instanceof UserError
       ? error
-      : engineTrouble('make an image', stderr, error as Error);
+      : engineTrouble('create an image', stderr, error as Error);
   } finally {
     await engine.call(['rm', '--force', container]).catch(() => {});
   }
 }
 
-/** Old images of hermes that can be removed, the newest first. */
+/** Returns the old hermes images that can be removed, newest first. */
 export async function oldImages(engine: Engine, current: string): Promise<string[]> {
   const args = ['image', 'ls', '--filter', `label=${LABEL.image}`];
   const said = await engine.call([...args, '--format', '{{.Repository}}:{{.Tag}} {{.ID}}']);
@@ -96,14 +96,14 @@ export async function oldImages(engine: Engine, current: string): Promise<string
   return [...nameless, ...programs.slice(KEPT), ...bases.slice(1)];
 }
 
-/** Removes old images, except those that a container uses: the engine refuses to remove them. */
+/** Removes old images. The engine refuses to remove any that a container still uses. */
 async function removeOld(engine: Engine, current: string): Promise<void> {
   try {
     for (const name of await oldImages(engine, current)) {
-      // One by one: a base goes only after what was built on it.
+      // Images are removed one at a time, because a base can be removed only after the images built on it.
       await engine.call(['image', 'rm', name]).catch(() => {});
     }
   } catch {
-    // They stay until next time.
+    // The next build will try again.
   }
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { dockerfile } from './system-image.ts';
 
-test('programs outside of PATH are found in the newest of their folders', () => {
+test('finds programs outside PATH in the newest matching directory', () => {
   const needs = [
     { program: 'postgres', package: 'postgresql', folders: ['/usr/lib/postgresql/*/bin'] },
     { program: 'initdb', package: 'postgresql', folders: ['/usr/lib/postgresql/*/bin'] },

@@ -1,7 +1,7 @@
 /**
- * Images for other systems' programs: the one that the user names, or one with Debian's packages. Those are copied
- * from this machine if they are installed here, else `apt-get` installs them in the base image. A program that Debian
- * does not have is copied from this machine, with the libraries that it loads.
+ * Provides the image of an external system: either the one that the user names, or one built from Debian packages. The
+ * packages are copied from this machine if they are installed, and otherwise installed into the base image with
+ * `apt-get`. A program that Debian does not package is copied from this machine with its shared libraries.
  */
 import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
@@ -28,7 +28,7 @@ const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 type System = Pick<Target, 'name' | 'needs'>;
 type OnStep = (text: string) => void;
 
-/** The image that was `asked` for, or one of our own making. Throws a `UserError`. */
+/** Returns the requested image, pulling it if necessary, or builds one. Throws a `UserError` on failure. */
 export async function systemImage(
   engine: Engine,
   system: System,
@@ -40,21 +40,21 @@ export async function systemImage(
   onStep(`image: pulling ${asked}`);
   await engine.call(['pull', asked], { timeoutMs: PULL_WITHIN_MS }).catch((error: Error) => {
     throw new UserError(
-      `--image ${asked}: the engine has no such image, and no registry gives it.`,
-      `${error.message}. One of your own: docker build --tag ${asked} .`,
+      `--image ${asked}: the engine has no such image, and it could not be pulled.`,
+      `${error.message}. To build it yourself: docker build --tag ${asked} .`,
     );
   });
   return asked;
 }
 
-/** The version of a program in an image. The checksum is that of the image. */
+/** Returns the version of a program in an image, with the image's id as the checksum. */
 export async function buildIn(
   engine: Engine,
   image: string,
   { program, version = [] }: NeededProgram,
 ): Promise<Build> {
   const inspect = ['image', 'inspect', '--format', '{{.Id}}', image];
-  const id = await engine.step('look at an image', inspect);
+  const id = await engine.step('inspect an image', inspect);
   const box = ['--rm', '--network', 'none', '--user', '65534:65534', '--cap-drop', 'ALL'];
   const said = await engine
     .call(['run', ...box, '--entrypoint', program, image, ...version])
@@ -62,7 +62,7 @@ export async function buildIn(
       if (!/executable file not found|no such file/i.test(stderrOf(error))) return '';
       throw new UserError(
         `the image ${image} has no program ${program} in its PATH.`,
-        'Name one that has it: --image REF.',
+        'Use --image to select an image that contains it.',
       );
     });
   const found = versionIn(said);
@@ -89,20 +89,20 @@ async function ownImage(
   await withImageLock(engine.address.url, onStep, async () => {
     if (await hasImage(engine, tag)) return;
     if (installed === undefined) return install(engine, tag, needs, onStep);
-    onStep(`image: ${name}, as it is installed here`);
+    onStep(`image: copying the local installation of ${name}`);
     return copy(engine, tag, needs, installed);
   });
   return tag;
 }
 
-/** What an image gets from this machine. */
+/** The files that an image takes from this machine. */
 interface Installed {
-  /** The image has its name from them. */
+  /** The strings that are hashed to form the image's tag. */
   readonly parts: readonly string[];
   files(): Promise<readonly TarEntry[]>;
 }
 
-/** Undefined: not all of it is installed. */
+/** Describes the local installation, or returns undefined if any part is missing. */
 async function installedHere(needs: readonly NeededProgram[]): Promise<Installed | undefined> {
   if (!needs.some(isForeign)) {
     const packages = await installedPackages(packagesOf(needs));
@@ -120,12 +120,12 @@ function packagesOf(needs: readonly NeededProgram[]): readonly string[] {
   return [...new Set(needs.map((need) => need.package))];
 }
 
-/** Debian does not have it. */
+/** Returns whether the program comes from outside Debian. */
 function isForeign({ from }: NeededProgram): boolean {
   return from !== undefined;
 }
 
-/** Raise it when the same parts give another image. */
+/** Increment this when the same inputs would produce a different image. */
 const RECIPE = 1;
 const CHANGE = `LABEL ${LABEL.image}=system`;
 
@@ -148,21 +148,21 @@ async function install(
   onStep: OnStep,
 ): Promise<void> {
   const packages = packagesOf(needs).join(' ');
-  const mend = `On this machine: ${installLine(needs)}. Or name an image: --image REF.`;
+  const mend = `Install it on this machine (${installLine(needs)}), or select an image with --image.`;
   if (needs.some(isForeign))
-    throw new UserError(`there is no image with ${packages}, and Debian does not have it.`, mend);
+    throw new UserError(`no image contains ${packages}, and Debian does not package it.`, mend);
   const base = await ensureBase(engine, onStep);
   onStep(`image: apt-get install ${packages}`);
   const text = dockerfile(base, packages, needs);
   await build(engine, tag, 'system', text).catch((error: Error) => {
-    throw new UserError(
-      `there is no image with ${packages}, and none can be made: ${error.message}.`,
-      mend,
-    );
+    throw new UserError(`could not build an image with ${packages}: ${error.message}.`, mend);
   });
 }
 
-/** Folders that are known only by a pattern are looked up in the image, and linked from `/opt/programs`. */
+/**
+ * Returns the Dockerfile that installs the packages. Directory patterns are expanded inside the image and linked from
+ * `/opt/programs`.
+ */
 export function dockerfile(
   base: string,
   packages: string,

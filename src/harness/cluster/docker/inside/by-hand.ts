@@ -1,6 +1,7 @@
 /**
- * Entry of a replica's container that was started by hand (`docker/compose.yaml`). Such a container is always started
- * with the same flags, so this drops `--bootstrap` once the data folder is in use, and then runs the replica.
+ * The entry point of a replica container that is started manually (`docker/compose.yaml`). Such a container always
+ * restarts with the same flags, so this drops `--bootstrap` once the data directory is in use, and then runs the
+ * replica.
  */
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

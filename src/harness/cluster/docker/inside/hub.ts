@@ -1,6 +1,7 @@
 /**
- * Entry of the hub of a cluster in containers: the link proxies, at an address for each node, driven by calls on stdin.
- * Ends when stdin ends. Its argument: `frames` if links carry our replica's frames, or `bytes`.
+ * The entry point of a Docker cluster's hub. It runs the link proxies, one address per node, takes RPC calls on stdin
+ * and exits when stdin closes. Its argument is `frames` if links carry the built-in store's frames, and `bytes`
+ * otherwise.
  */
 import { FRAME_FORMAT } from '../../../wire/frames.ts';
 import { answerBy, Rpc } from '../../control/rpc.ts';
@@ -8,7 +9,7 @@ import { tool } from '../../netns/tool.ts';
 import { LinkProxy } from '../../proxy/link-proxy.ts';
 
 class Hub extends LinkProxy {
-  /** Adds an address to the interface that leads to the nodes. */
+  /** Adds an address to the interface on the cluster's network. */
   async address(address: string): Promise<void> {
     await tool(['ip', 'addr', 'add', address, 'dev', 'eth0']);
   }

@@ -1,12 +1,11 @@
 /**
- * Entry of every container of a cluster: waits for one line of JSON on stdin that names a program, and replaces
- * itself by that program. So a container's network can be prepared before its program runs, and the engine shows
- * neither arguments nor secrets of the program.
+ * The entry point of every container. It reads one JSON line from stdin that names a command, and then execs that
+ * command. This allows a container's network to be prepared before its process runs, and hides arguments and secrets
+ * from the engine.
  *
  *     {"command":"/usr/local/bin/node","args":["…"],"env":{}}
  *
- * The rest of stdin belongs to the program: nothing is read beyond the line. If stdin ends before the line, the
- * container ends.
+ * The rest of stdin is left unread for the process. If stdin closes before the line is complete, the container exits.
  */
 import { readSync } from 'node:fs';
 
@@ -19,7 +18,7 @@ export interface Launch {
 const STDIN = 0;
 const LOOK_AGAIN_MS = 5;
 
-/** Byte by byte, so that what follows stays in the pipe. */
+/** Reads one byte at a time, so that everything after the line stays in the pipe. */
 function firstLine(): string | undefined {
   const bytes: number[] = [];
   const one = new Uint8Array(1);
@@ -32,7 +31,7 @@ function firstLine(): string | undefined {
   }
 }
 
-/** −1: nothing is there yet. */
+/** Reads one byte. Returns 0 at the end of input, and -1 if no data is available yet. */
 function readOne(into: Uint8Array): number {
   try {
     return readSync(STDIN, into, 0, 1, null);

@@ -1,7 +1,4 @@
-/**
- * Tries which faults on packets work in a container, one that belongs to no cluster. Entry of that container's
- * program: prints one line of JSON and ends.
- */
+/** The entry point of a throwaway container that probes which packet faults work. It prints one JSON line and exits. */
 import {
   attempt,
   tryCopies,
@@ -12,7 +9,7 @@ import {
 import type { Site } from '../../netns/site.ts';
 import { tool } from '../../netns/tool.ts';
 
-/** Each: true, or why not. */
+/** For each packet feature, true or the reason why it is unavailable. */
 export type PacketMeans = Readonly<
   Record<'drop' | 'loss' | 'disconnect' | 'netem' | 'rate' | 'copies', true | string>
 >;
@@ -24,7 +21,7 @@ const here: Site = {
   run: (_node, argv, input = '') => tool(argv, { input }),
 };
 
-/** Adds an iptables rule, and removes it again. */
+/** Adds an iptables rule and removes it again. */
 async function tryRule(match: readonly string[]): Promise<void> {
   const rule = ['OUTPUT', '-d', '192.0.2.1', ...match, '-j', 'DROP'];
   await tool(['iptables', '-w', '5', '-A', ...rule]);
@@ -34,12 +31,12 @@ async function tryRule(match: readonly string[]): Promise<void> {
 async function measure(): Promise<PacketMeans> {
   const drop = await attempt(() => tryRule([]));
   const statistic = ['-m', 'statistic', '--mode', 'random', '--probability', '0.5'];
-  // One after the other: they share the loopback interface and the table of rules.
+  // The probes run sequentially, because they share the loopback interface and the rule table.
   const loss = await attempt(() => tryRule(statistic));
   const netem = await tryNetem(here, '');
   const rate = await tryRate(here, '');
   const copies = await tryCopies(here, 'iptables', '');
-  const stays = 'the kernel resets no connections from outside (INET_DIAG_DESTROY)';
+  const stays = 'the kernel cannot reset connections (INET_DIAG_DESTROY)';
   const disconnect = await attempt(() => tryDisconnect(HOST, stays));
   return { drop, loss, disconnect, netem, rate, copies };
 }

@@ -1,4 +1,4 @@
-/** Calls to the agent on a host, and the events that it sends. */
+/** Defines the calls that a host's agent accepts and the events that it sends. */
 import type { NodeName } from '../../../../base/operation.ts';
 import type { Command, Exit } from '../../testbed/node-handle.ts';
 
@@ -6,17 +6,19 @@ export interface AgentCalls {
   /** Tells the agent that the connection is still alive. */
   beat: { args: Record<never, never>; result: void };
   /**
-   * Gives the host's `own` nodes networks of their own, and takes the addresses of the `others`, which are on other
-   * hosts.
+   * Creates namespaces for the host's `own` nodes, and claims the addresses of the `others`, which run on other hosts.
    */
   lay: { args: { own: readonly NodeName[]; others: readonly NodeName[] }; result: void };
-  /** Undoes `lay` for one node. */
+  /** Reverts `lay` for one node. */
   clear: { args: { node: NodeName; own: boolean }; result: void };
-  /** Runs a program that the host has, as `tool` does. */
+  /** Runs a command on the host, like `runTool`. */
   run: { args: { argv: readonly string[]; input: string }; result: string };
   /** Finds `count` free ports. */
   ports: { args: { count: number }; result: readonly number[] };
-  /** Opens a port on the host (0: any). Connections to it are forwarded to this machine, with the label `way`. */
+  /**
+   * Listens on a port of the host (0 picks a free one). Connections to it are forwarded to the controlling machine with
+   * the label `way`.
+   */
   listen: { args: { host: string; port: number; way: string }; result: number };
   start: {
     args: { node: NodeName; argv: readonly string[]; program: Command; folder: string };
@@ -25,7 +27,7 @@ export interface AgentCalls {
   hold: { args: { node: NodeName; paused: boolean }; result: boolean };
   kill: { args: { node: NodeName }; result: boolean };
   stop: { args: { node: NodeName; graceMs: number }; result: void };
-  /** Removes a folder of a program that is down. */
+  /** Removes the data directory of a stopped node. */
   empty: { args: { folder: string }; result: void };
 }
 
@@ -33,17 +35,17 @@ export type AgentEvent =
   | { readonly log: string; readonly node: NodeName }
   | { readonly exit: Exit };
 
-/** Label of a connection to a host: what to dial there. */
+/** The label of a connection to a host, which names the address to connect to there. */
 export interface WayDown {
   readonly host: string;
   readonly port: number;
-  /** Address to dial from; absent: any. */
+  /** The source address to bind to, if any. */
   readonly localAddress?: string;
 }
 
-/** Label of a connection from a host. Without `way`, the connection carries the calls to the agent. */
+/** The label of a connection from a host. The connection without a `way` carries the agent's RPC. */
 export interface WayUp {
   readonly way?: string;
-  /** Address of the program that dialled. */
+  /** The address of the process that opened the connection. */
   readonly by?: string;
 }

@@ -1,7 +1,7 @@
 /**
- * The agent: entry on a host, for as long as a cluster lives. It starts, pauses and kills programs and forwards
- * connections, as it is told over the ssh connection that started it. When that connection ends, the agent ends, with
- * everything that it started.
+ * The entry point of the agent, which runs on each host for the lifetime of a cluster. It starts, pauses and kills
+ * processes and forwards connections, as instructed over the SSH connection that launched it. When that connection
+ * closes, the agent stops everything that it started and exits.
  */
 import { chmodSync, chownSync, mkdirSync, rmSync } from 'node:fs';
 import { connect, createServer, type AddressInfo } from 'node:net';
@@ -17,7 +17,7 @@ import type { AgentCalls, WayDown } from './agent-calls.ts';
 import { layPart, standBack } from './lay-part.ts';
 import { Programs } from './programs.ts';
 
-/** After this many ticks without a call, the network counts as gone. sshd itself may not notice for hours. */
+/** After this many ticks without a call, the connection is considered dead. sshd itself may not notice for hours. */
 const SILENT_TICKS = 6;
 const TICK_MS = 5_000;
 const LOOPBACK = '127.0.0.1';
@@ -28,14 +28,14 @@ mkdirSync(folder, { mode: 0o700 });
 /** The data directories lie outside the private directory, so that programs that run as `nobody` can reach them. */
 const data = `${folder}.data`;
 makeTraversable(data);
-/** Under sudo: the ids of the user. That user's sshd must be able to open the socket below. */
+/** The invoking user's uid and gid when running under sudo. That user's sshd must be able to open the socket below. */
 const user = [process.env['SUDO_UID'], process.env['SUDO_GID']].map(Number) as [number, number];
 const ours = (path: string): void => {
   if (!Number.isNaN(user[0])) chownSync(path, ...user);
 };
 ours(folder);
 
-const answer = handlerOf<AgentCalls>('an agent', {
+const answer = handlerOf<AgentCalls>('the agent', {
   beat: () => {},
   lay: ({ own, others }) => layPart(own, others),
   clear: ({ node, own }) => (own ? removeNode(node) : standBack(node)),
@@ -51,7 +51,9 @@ const answer = handlerOf<AgentCalls>('an agent', {
 
 const line = connect(up);
 line.on('error', (error) => {
-  process.stderr.write(`hermes: no way back to the machine that started this: ${error.message}\n`);
+  process.stderr.write(
+    `hermes: cannot connect back to the controlling machine: ${error.message}\n`,
+  );
 });
 writeLabel(line, {});
 const rpc = new Rpc(line, line, (op, args) => {
@@ -68,7 +70,7 @@ void rpc.closed.then(end);
 process.stdin.on('end', () => void end()).resume();
 process.stdin.on('error', () => void end());
 
-// Forwards connections from the machine that drives the cluster to the programs on this host.
+// Forwards connections from the controlling machine to the processes on this host.
 const door = createServer((near) => {
   void readLabel(near).then((label) => {
     if (label === undefined) return near.destroy();
@@ -80,7 +82,7 @@ door.listen(join(folder, 'in'), () => {
   ours(join(folder, 'in'));
 });
 
-/** Forwards connections from the programs on this host to the machine that drives the cluster. */
+/** Forwards connections from the processes on this host to the controlling machine. */
 async function listen(host: string, port: number, way: string): Promise<number> {
   const server = createServer({ noDelay: true }, (near) => {
     forward(near, [

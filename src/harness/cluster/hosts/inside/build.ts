@@ -1,15 +1,15 @@
-/** Entry on a host: which build of another system's program is there. Prints one line of JSON. */
+/** The entry point that identifies the build of an external system on a host. It prints one JSON line. */
 import { UserError } from '../../../../base/user-error.ts';
 import type { Target } from '../../../target.ts';
 import { type Build, chosenBuild } from '../../../target/find-program.ts';
 
 /** The program to look for. */
 export interface AskedBuild extends Pick<Target, 'name' | 'needs'> {
-  /** A path there, in place of the installed one. */
+  /** A path on the host that overrides the installed program. */
   readonly bin?: string;
 }
 
-/** The answer. `trouble`: what is wrong, and what the user can do about it. */
+/** The response. `trouble` holds an error message and an optional hint. */
 export type SaidBuild =
   | { readonly build?: Build }
   | { readonly trouble: readonly [string, string?] };

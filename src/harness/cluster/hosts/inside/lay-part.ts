@@ -1,6 +1,6 @@
 /**
- * A host's part of a cluster's network. Its own nodes each have a namespace, on a bridge. The bridge itself has the
- * addresses of all other nodes, where the agent forwards connections to them.
+ * Sets up a host's part of the cluster network. Each local node gets a namespace on a bridge. The bridge itself holds
+ * the addresses of all remote nodes, and the agent forwards connections to them.
  */
 import type { NodeName } from '../../../../base/operation.ts';
 import { NETNS } from '../../netns/addresses.ts';
@@ -10,7 +10,7 @@ import { prepareMounts } from '../../netns/unshare.ts';
 
 let laid = false;
 
-/** Call it for the first nodes, and again for nodes that are added later. */
+/** Creates the network for the initial nodes, or extends it for nodes that are added later. */
 export async function layPart(
   own: readonly NodeName[],
   others: readonly NodeName[],
@@ -23,7 +23,7 @@ export async function layPart(
   await ip('add', others);
 }
 
-/** Gives up the addresses of another host's node that was removed. */
+/** Releases the addresses of a removed node that ran on another host. */
 export async function standBack(node: NodeName): Promise<void> {
   await ip('del', [node]);
 }

@@ -1,18 +1,18 @@
 /**
- * Entry on a host, run before a cluster starts: prints what the host can do, as one line of JSON. Arguments: the
- * folder of hermes there, and `packets` to also try which faults on packets work.
+ * The entry point that probes a host before a cluster starts. It prints one JSON line. Its arguments are the hermes
+ * directory on the host and, to probe packet faults too, the word `packets`.
  */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { netnsTrouble, type NetnsProbe, probeNetns } from '../../netns/probe.ts';
 
-/** What a host can do. */
+/** The result of probing a host. */
 export interface Looked {
   readonly node: string;
   readonly program: string;
-  /** Absent: that was not tried. */
+  /** The result of the packet probe, if it was requested. */
   readonly packets?: NetnsProbe;
-  /** True: `packets` holds for root, which the user can become by sudo. */
+  /** Whether `packets` was probed as root through sudo. */
   readonly sudo?: boolean;
 }
 
@@ -27,7 +27,7 @@ async function look(): Promise<Looked> {
   return { ...own, ...((await asRoot()) ?? { packets: probe }) };
 }
 
-/** The same, tried as root. Undefined: the user may not use sudo, or even root cannot make the network. */
+/** Repeats the probe as root. Returns undefined if sudo is not allowed or even root cannot create the network. */
 async function asRoot(): Promise<Pick<Looked, 'packets' | 'sudo'> | undefined> {
   const again = ['-n', process.execPath, ...process.argv.slice(1)];
   const said = await promisify(execFile)('sudo', again).catch(() => undefined);

@@ -1,4 +1,4 @@
-/** The programs on a host. Their logs are sent to the machine that drives the cluster. */
+/** Runs the node processes on a host and streams their logs to the controlling machine. */
 import { closeSync, fstatSync, mkdirSync, openSync, readSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { StringDecoder } from 'node:string_decoder';
@@ -10,7 +10,7 @@ import { Guardian } from '../../supervisor/guardian.ts';
 import type { AgentCalls, AgentEvent } from './agent-calls.ts';
 
 const LOOK_EVERY_MS = 50;
-/** Most bytes of a log that are sent in one message. */
+/** The maximum number of log bytes in one message. */
 const MOST_BYTES = 256 * 1024;
 
 interface Running {
@@ -22,7 +22,7 @@ export class Programs {
   readonly #folder: string;
   readonly #tell: (event: AgentEvent) => void;
   readonly #running = new Map<NodeName, Running>();
-  /** Ends them should this process be killed. */
+  /** Kills the nodes if this process is killed. */
   readonly #guardian = new Guardian();
 
   constructor(folder: string, tell: (event: AgentEvent) => void) {
@@ -80,12 +80,12 @@ export class Programs {
     });
   }
 
-  /** Sends everything that the program has written. */
+  /** Sends all of the node's pending output. */
   #sendLog(node: NodeName): void {
     while (this.#sendSome(node));
   }
 
-  /** Sends a part of what is new in the log. False: there was nothing. */
+  /** Sends the next chunk of the log. Returns false if there was nothing to send. */
   #sendSome(node: NodeName): boolean {
     const log = this.#running.get(node)?.log.more(MOST_BYTES) ?? '';
     if (log !== '') this.#tell({ log, node });
@@ -93,7 +93,7 @@ export class Programs {
   }
 }
 
-/** Adds the PATH of this host behind the one that the program was given. */
+/** Appends this host's PATH to the one in the command's environment. */
 function withOwnPath(program: Command): Command {
   const asked = program.env?.['PATH'];
   if (asked === undefined) return program;
@@ -101,7 +101,7 @@ function withOwnPath(program: Command): Command {
   return { ...program, env: { ...program.env, PATH: path } };
 }
 
-/** A log file that grows. */
+/** Reads a growing log file incrementally. */
 class Log {
   readonly #path: string;
   readonly #decoder = new StringDecoder('utf8');
@@ -112,7 +112,7 @@ class Log {
     this.#path = path;
   }
 
-  /** What was added since the last call, but at most `most` bytes. */
+  /** Returns up to `maxBytes` of the text appended since the last call. */
   more(most: number): string {
     try {
       this.#file ??= openSync(this.#path, 'r');
