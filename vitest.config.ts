@@ -8,16 +8,45 @@ if (!process.features.typescript) {
   );
 }
 
-/** Half of the time that real clusters take. CI tries them, so does `CI=1 npm test`, and whoever names one of them. */
+/** `npm test` leaves out these unit tests, each of which takes more than five seconds. */
 const SLOW = [
-  'commands/{docker,fuzz,merge,targets}',
-  'commands/cluster/cluster',
-  'docs/{tutorial,reports/reports}',
-  'src/harness/cluster/{rolling-kill,netns/netem}',
-  'src/kv/server/leases',
-].map((name) => `${name}.cluster.test.ts`);
-const takesAll =
-  process.env['CI'] !== undefined || process.argv.some((word) => word.includes('cluster.test'));
+  'commands/findings.test.ts',
+  'docs/findings.test.ts',
+  'src/checkers/analyze/brought-forms.test.ts',
+  'src/checkers/analyze/check-in-worker.test.ts',
+  'src/checkers/analyze/check-registers.test.ts',
+  'src/checkers/analyze/key-team.test.ts',
+  'src/checkers/check-packed.test.ts',
+  'src/checkers/corpus.test.ts',
+  'src/checkers/elle/garbage.test.ts',
+  'src/checkers/linearizability/frontier/depth-first.test.ts',
+  'src/checkers/linearizability/frontier/rungs.test.ts',
+  'src/checkers/models/in-place.test.ts',
+  'src/checkers/online/follower.test.ts',
+  'src/checkers/online/memory.test.ts',
+  'src/checkers/packed-suspects.test.ts',
+  'src/checkers/properties/properties.test.ts',
+  'src/harness/cluster/proxy/streams.test.ts',
+  'src/harness/nemesis/promises.test.ts',
+  'src/history/columnar/operation-rows.test.ts',
+  'src/history/columnar/read-packed.test.ts',
+  'src/history/encodings.test.ts',
+  'src/kv/bugs/hunt-bug.test.ts',
+  'src/kv/protocols/hermes/model.test.ts',
+  'src/kv/protocols/hermes/survivor.test.ts',
+  'src/kv/protocols/hermes/tla/tla-model.test.ts',
+  'src/kv/sim/hermes-bugs.test.ts',
+  'src/kv/sim/hermes.test.ts',
+  'src/kv/sim/invariant-watch.test.ts',
+  'src/kv/sim/membership-bugs.test.ts',
+  'src/kv/sim/membership.test.ts',
+  'src/kv/simulate/simulate-plan.test.ts',
+  'src/kv/simulate/simulated-batch.test.ts',
+  'src/report/check-report.test.ts',
+];
+const SMOKE = 'commands/smoke.cluster.test.ts';
+/** These run each protocol mode with 10 seeds in `npm test` and with 60 to 100 otherwise. */
+const CONFORMANCE = 'src/kv/protocols/*/{abd,craq,hermes,paxos,raft,solo,zab}.test.ts';
 
 /**
  * The tests in these directories share a process, which saves loading and compiling their modules for each file. A
@@ -34,7 +63,7 @@ const NEEDS_ISOLATION = [
   'src/kv/bugs/finding-arguments',
 ].map((name) => `${name}.test.ts`);
 
-const NOT_UNIT = ['**/*.cluster.test.ts', 'node_modules/**', 'dist/**'];
+const TESTS = '{src,workloads,targets,commands,examples,bin,scripts,bench,docs}/**/*.test.{ts,tsx}';
 const UNIT = {
   // Some tests terminate their own threads, which occasionally takes down a parent thread and the whole run.
   pool: 'forks',
@@ -43,72 +72,86 @@ const UNIT = {
   maxWorkers: '100%', // The default leaves one core idle.
   testTimeout: 30_000,
 };
-const sharedTests = globSync(`${SHARED}/**/*.test.ts`, {
-  cwd: import.meta.dirname,
-  exclude: [...NOT_UNIT, ...NEEDS_ISOLATION],
-});
 
-export default defineConfig({
-  test: {
-    disableConsoleIntercept: true,
-    globalSetup: 'scripts/quick-starts.js',
-    // Child processes count too. They run either the sources or the build; the build is mapped back only for modules
-    // that run solely in such processes, because two mappings of one file would count some branches twice. Threads,
-    // killed processes, browsers, containers and remote hosts cannot be measured, so code that runs only there is
-    // excluded.
-    coverage: {
-      provider: 'v8',
-      reportOnFailure: true,
-      autoAttachSubprocess: true,
-      include: [
-        '{src,commands,workloads,targets}/**',
-        'dist/{commands,src/{harness,report,cli}}/**/*.js',
-      ],
-      exclude: [
-        '**/*.{test,case,bench}.{ts,tsx}',
-        '**/*.{md,txt,d.ts}',
-        '{src,dist/src}/harness/cluster/{hosts,docker/inside}/**',
-        'src/web/playground/**', // It runs in a browser.
-        ...BUNDLED.map((file) => `dist/${file}.js`),
-      ],
-      excludeAfterRemap: true,
-      reporter: [['text', { skipFull: true }], 'json-summary'],
-      thresholds: {
-        'src/{kv/protocols,checkers}/**': { branches: 93 },
-        '{src/!(kv|checkers)/**,src/kv/!(protocols)/**,commands/**,workloads/**}': { branches: 83 },
+function find(patterns: string | readonly string[], exclude: readonly string[] = []): string[] {
+  return globSync(patterns, { cwd: import.meta.dirname, exclude });
+}
+
+/** `--mode quick` is `npm test`, and `--mode rest` is what CI runs after it. Any other mode runs everything. */
+function selectTests(mode: string): Record<'isolated' | 'shared' | 'cluster', string[]> {
+  const missing = SLOW.filter((file) => find(file).length === 0);
+  if (missing.length > 0) throw new Error(`SLOW lists missing files: ${missing.join(', ')}`);
+  const isSlow = (file: string): boolean =>
+    SLOW.includes(file) || (isCluster(file) && file !== SMOKE);
+  const conformance = find(CONFORMANCE);
+  const files = find(TESTS).filter((file) => {
+    if (mode === 'quick') return !isSlow(file);
+    return mode !== 'rest' || isSlow(file) || conformance.includes(file);
+  });
+  const shared = new Set(find(`${SHARED}/**/*.test.ts`, NEEDS_ISOLATION));
+  const unit = files.filter((file) => !isCluster(file));
+  return {
+    isolated: unit.filter((file) => !shared.has(file)),
+    shared: unit.filter((file) => shared.has(file)),
+    cluster: files.filter(isCluster),
+  };
+}
+
+function isCluster(file: string): boolean {
+  return file.endsWith('.cluster.test.ts');
+}
+
+export default defineConfig(({ mode }) => {
+  const { isolated, shared, cluster } = selectTests(mode);
+  if (mode === 'quick') process.env['HERMES_SEEDS'] ??= '10';
+  return {
+    test: {
+      disableConsoleIntercept: true,
+      globalSetup: 'scripts/quick-starts.js',
+      // Child processes count too. They run either the sources or the build; the build is mapped back only for modules
+      // that run solely in such processes, because two mappings of one file would count some branches twice. Threads,
+      // killed processes, browsers, containers and remote hosts cannot be measured, so code that runs only there is
+      // excluded.
+      coverage: {
+        provider: 'v8',
+        reportOnFailure: true,
+        autoAttachSubprocess: true,
+        include: [
+          '{src,commands,workloads,targets}/**',
+          'dist/{commands,src/{harness,report,cli}}/**/*.js',
+        ],
+        exclude: [
+          '**/*.{test,case,bench}.{ts,tsx}',
+          '**/*.{md,txt,d.ts}',
+          '{src,dist/src}/harness/cluster/{hosts,docker/inside}/**',
+          'src/web/playground/**', // It runs in a browser.
+          ...BUNDLED.map((file) => `dist/${file}.js`),
+        ],
+        excludeAfterRemap: true,
+        reporter: [['text', { skipFull: true }], 'json-summary'],
+        thresholds: {
+          'src/{kv/protocols,checkers}/**': { branches: 93 },
+          '{src/!(kv|checkers)/**,src/kv/!(protocols)/**,commands/**,workloads/**}': {
+            branches: 83,
+          },
+        },
       },
+      projects: [
+        { test: { name: 'unit', include: isolated, ...UNIT } },
+        { test: { name: 'unit-shared', include: shared, isolate: false, ...UNIT } },
+        {
+          test: {
+            name: 'cluster',
+            include: cluster,
+            pool: 'forks',
+            // Real processes depend on real time, so they run last and only two files at a time.
+            sequence: { groupOrder: 1 },
+            maxWorkers: 2,
+            testTimeout: 120_000,
+            hookTimeout: 60_000,
+          },
+        },
+      ].map((project) => ({ extends: true as const, ...project })),
     },
-    projects: [
-      {
-        extends: true,
-        test: {
-          name: 'unit',
-          include: [
-            '{src,workloads,targets,commands,examples,bin,scripts,bench,docs}/**/*.test.{ts,tsx}',
-          ],
-          exclude: [...NOT_UNIT, ...sharedTests],
-          ...UNIT,
-        },
-      },
-      {
-        extends: true,
-        test: { name: 'unit-shared', include: sharedTests, isolate: false, ...UNIT },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'cluster',
-          include: [
-            '{src,workloads,targets,commands,examples,bin,scripts,docs}/**/*.cluster.test.ts',
-          ],
-          exclude: ['node_modules/**', 'dist/**', ...(takesAll ? [] : SLOW)],
-          pool: 'forks',
-          sequence: { groupOrder: 1 }, // Real processes depend on real time, so they run last and only a few at a time.
-          maxWorkers: 2,
-          testTimeout: 120_000,
-          hookTimeout: 60_000,
-        },
-      },
-    ],
-  },
+  };
 });

@@ -1,16 +1,23 @@
-// Counts the tests in vitest's JSON report and lists the failures. It fails if a skipped test matches no line
-// (`<regular expression> # <reason>`) of the second file. .ci/run parses the last line, "tests PASSED FAILED".
+// Counts the tests in vitest's JSON reports and lists the failures. It fails if a skipped test matches no line
+// (`<regular expression> # <reason>`) of the first file. .ci/run parses the last line, "tests PASSED FAILED".
 import { readFileSync } from 'node:fs';
 import { relative } from 'node:path';
 
-const [reportPath, allowedPath] = process.argv.slice(2);
-const report = JSON.parse(readFileSync(reportPath, 'utf8'));
+const [allowedPath, ...reportPaths] = process.argv.slice(2);
+const reports = reportPaths.map((path) => JSON.parse(readFileSync(path, 'utf8')));
+// A file that is in several reports counts once, unless it failed in the earlier one.
+const files = reports
+  .flatMap((report) => report.testResults)
+  .filter(
+    (file, i, all) =>
+      file.status === 'failed' || !all.slice(i + 1).some(({ name }) => name === file.name),
+  );
 const allowed = readFileSync(allowedPath, 'utf8')
   .split('\n')
   .filter((line) => line.trim() !== '' && !line.startsWith('#'))
   .map((line) => new RegExp(line.split(' # ')[0]));
 
-const names = report.testResults.flatMap((file) =>
+const names = files.flatMap((file) =>
   file.assertionResults.map((test) => ({
     status: test.status,
     why: test.failureMessages?.[0]?.split('\n').slice(0, 3).join(' | '),
@@ -25,14 +32,16 @@ for (const test of skipped) console.log(`skipped: ${test.name}`);
 for (const test of wrongly) console.log(`SHOULD HAVE RUN: ${test.name}`);
 for (const test of names)
   if (test.status === 'failed') console.log(`FAILED: ${test.name}: ${test.why}`);
-if (report.numTotalTests === 0) console.log('NO TEST RAN');
-process.exitCode = wrongly.length === 0 && report.numTotalTests > 0 ? 0 : 1;
+const isEmpty = reports.some((report) => report.numTotalTests === 0);
+if (isEmpty) console.log('NO TEST RAN');
+process.exitCode = wrongly.length === 0 && !isEmpty ? 0 : 1;
 
 // A file that could not be loaded has no tests to count and fails as one.
-const broken = report.testResults.filter(
+const broken = files.filter(
   (file) =>
     file.status === 'failed' && !file.assertionResults.some((test) => test.status === 'failed'),
 );
 for (const file of broken)
   console.log(`DID NOT LOAD: ${relative(process.cwd(), file.name)}: ${file.message}`);
-console.log(`tests ${report.numPassedTests} ${report.numFailedTests + broken.length}`);
+const count = (status) => names.filter((test) => test.status === status).length;
+console.log(`tests ${count('passed')} ${count('failed') + broken.length}`);

@@ -21,6 +21,8 @@
  * A run that ends without a verdict counts as a failure, and the soak test continues. Clusters use a private state
  * directory. The exit code is 0 if every verdict was as expected, and 1 otherwise.
  */
+import { spawnSync } from 'node:child_process';
+import { randomInt } from 'node:crypto';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -63,6 +65,15 @@ const { values: flags } = parseArgs({
 if (flags.findings) {
   const manner = { tries: Number(flags.tries), record: false };
   process.exit((await countFindings(flags.only?.split(',') ?? [], manner)) ? 0 : 1);
+}
+
+// Only a full soak repeats the unit tests, whose seed is otherwise fixed.
+if (process.argv.length === 2) {
+  const seed = String(randomInt(1e9));
+  console.log(`Running the unit tests with HERMES_SEED=${seed}`);
+  const env = { ...process.env, HERMES_SEED: seed };
+  if (spawnSync('npm', ['run', 'test:unit'], { env, stdio: 'inherit' }).status !== 0)
+    process.exit(1);
 }
 
 const store = flags.store ?? (await mkdtemp(join(tmpdir(), 'hermes-soak-')));

@@ -58,7 +58,7 @@ describe('a run', () => {
     expect(quiet).toMatchObject({ code: 0, properties: [{ name: 'log-patterns', valid: true }] });
     const { code, stderr } = await fuzz(...SMALL, '--log-pattern', '(').ended;
     expect(code).toBe(254);
-    expect(stderr).toContain('--log-pattern ( is no regular expression');
+    expect(stderr).toContain('--log-pattern ( is not a valid regular expression');
   });
 
   test('is valid without faults, and its JSON describes the run', async () => {

@@ -1,4 +1,8 @@
+import { configureGlobal } from 'fast-check';
 import { expect } from 'vitest';
+import { TEST_SEED } from '../src/base/cases.case.ts';
+
+configureGlobal({ seed: TEST_SEED });
 
 // Excludes the threads and processes that unit tests start from coverage. They load the sources in a different form
 // than vitest does, so the offsets would not match. Programs started by cluster tests are counted; see

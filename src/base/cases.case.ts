@@ -1,4 +1,7 @@
-/** How many random cases a test takes: these few, or `HERMES_CASES` times as many. */
-export function cases(few: number): number {
-  return few * Number(process.env['HERMES_CASES'] ?? 1);
+/** Scales the number of random cases of a test by `HERMES_CASES`. */
+export function cases(count: number): number {
+  return count * Number(process.env['HERMES_CASES'] ?? 1);
 }
+
+/** The seed of the randomized tests. It is fixed, so that a commit passes or fails repeatably; `npm run soak` varies it. */
+export const TEST_SEED = Number(process.env['HERMES_SEED'] ?? 1_000_000);

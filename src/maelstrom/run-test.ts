@@ -8,7 +8,7 @@ import type { TestEvent } from './history.ts';
 import { type Load, drive, drivePlanned, pause } from './load.ts';
 import { Nemesis, planFaults } from './nemesis.ts';
 import type { NodeExit } from './nodes/nodes.ts';
-import { resolveBin } from '../base/resolve-bin.ts';
+import { resolveBin } from '../base/modules/resolve-bin.ts';
 import { type TestPlan, requestsOf } from './plan.ts';
 import { type Judged, judgeTest, workloadOptions, writeTest } from './store/stored-test.ts';
 import { makeTestFolder } from './store/test-folder.ts';

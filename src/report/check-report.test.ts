@@ -89,7 +89,7 @@ describe('a history file', () => {
     });
     const text = reportText(report, false);
     expect(text).toContain('key 1: no order of its operations explains what clients saw');
-    expect(text).toContain('note         model: register (by its operations)');
+    expect(text).toContain('note         model: register (inferred from the operations)');
     expect(text).toContain(`file         ${file('STALE.jsonl')}`);
   });
 
@@ -115,9 +115,7 @@ describe('a history file', () => {
     const { document } = report;
     expect(document).toMatchObject({ valid: 'unknown', reason: 'time' });
     expect(reportText(report, false)).toMatch(/try {10}hermes check \S+ --time-limit 100/);
-    expect(document.why).toMatch(
-      /limit of 10 s\. At key 1 the search had not passed .* 25 were open/,
-    );
+    expect(document.why).toMatch(/limit of 10 s\. On key 1, the search was stuck .* 25 concurrent/);
   });
 
   test('that exceeds the step limit is unknown, with the flag that raises it', async () => {
@@ -350,7 +348,7 @@ test('notes the choices that a flag or a default made', async () => {
 test('rejects consistency models for a history without transactions', async () => {
   const request = { consistencyModels: ['serializable'] };
   await expect(checkArgument(file('GOOD.jsonl'), { ...options(), request })).rejects.toThrow(
-    /not judged as transactions: --consistency-models/,
+    /not checked as a transactional history, so --consistency-models/,
   );
 });
 

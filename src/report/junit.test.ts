@@ -30,10 +30,10 @@ test('writes one escaped test case per run, with invalid as a failure and unknow
         <testcase classname="hermes.rmw" name="seed 1" time="1.500"/>
         <testcase classname="hermes.rmw" name="seed 2" time="1.500">
           <failure type="nonlinearizable" message="read &lt;4&gt; &amp; &quot;5&quot; ">nonlinearizable (key 3): read &lt;4&gt; &amp; &quot;5&quot; 
-    again: hermes fuzz --seed 2</failure>
+    repeat: hermes fuzz --seed 2</failure>
         </testcase>
         <testcase classname="hermes.rmw" name="seed 3" time="1.500">
-          <error type="not-served" message="n3 was silent">again: hermes fuzz --seed 3</error>
+          <error type="not-served" message="n3 was silent">repeat: hermes fuzz --seed 3</error>
         </testcase>
       </testsuite>
     </testsuites>

@@ -76,7 +76,7 @@ test('summarizes the test, the operations and the faults', () => {
   expect(lines()).toMatchInlineSnapshot(`
     [
       "tested: etcd 3.5.0, 3 nodes, rmw workload, 5 clients, 15.7 s",
-      "operations:                 read",
+      "operations: outcome         read",
       ": succeeded      1,733",
       ": failed             1",
       ": indeterminate      9",
@@ -94,9 +94,9 @@ test('--verbose adds latencies and the outage and recovery time of each kind of 
   expect(lines({}, true)).toMatchInlineSnapshot(`
     [
       "tested: etcd 3.5.0, 3 nodes, rmw workload, 5 clients, 15.7 s",
-      "operations:          ok  fail  info   median     p99",
+      "operations: name     ok  fail  info   median     p99",
       ": read  1,733     1     9  0.21 ms  1.9 ms",
-      "faults:            effective  outage  median recovery",
+      "faults: kind       effective  outage  median recovery",
       ": partition      13/14  1.21 s  120 ms, max 315 ms, 2 never",
       ": kill             1/1  610 ms  1.02 s",
       ": messages         2/2    0 ms  0 ms",

@@ -25,17 +25,17 @@ test('shows each difference between two builds in one row', () => {
     operations: { read: { p50Ms: null }, write: { p50Ms: 2 } },
   } as unknown as Results;
   expect(sideBySide([run, other])).toMatchInlineSnapshot(`
-    "               /usr/bin/etcd  ./etcd
-    version        3.4.23         -
-    sha256         a45de16600ea   a45de16600ea
-    verdict        ✔ valid        ✘ invalid
-    anomalies      -              nonlinearizable
-    ok             1,457          1,457
-    mismatch       0              0
-    fail           35             35
-    info           53             53
-    longest gap    3.12 s         3.12 s
-    read, median   37.2 ms        -
-    write, median  -              2 ms"
+    "                /usr/bin/etcd  ./etcd
+    version         3.4.23         -
+    sha256          a45de16600ea   a45de16600ea
+    verdict         ✔ valid        ✘ invalid
+    anomalies       -              nonlinearizable
+    ok              1,457          1,457
+    mismatch        0              0
+    fail            35             35
+    info            53             53
+    longest outage  3.12 s         3.12 s
+    read, median    37.2 ms        -
+    write, median   -              2 ms"
   `);
 });

@@ -54,11 +54,10 @@ describe('a failure', () => {
         before it began, and write 4 by process 0 had ended before write 9 began: from
         then on the earlier value can no longer be seen.
         3 of 3 operations on this key suffice to show it (a second checker agrees).
-        near it      partition one n1–n2 n1→n3 from 0.002 to 0.004
+        faults near  partition one n1–n2 n1→n3 from 0.002 to 0.004
 
-        checked      zones 1 key
         again        hermes fuzz --seed 4
-        words        hermes help linearizable"
+        help         hermes help linearizable"
     `);
   });
 
@@ -85,16 +84,15 @@ describe('a failure', () => {
             0.006                                                  read        ─┐
             0.007                                                  1           ─┘ ✘
 
-        ┄ it may or may not have happened: there is no order either way.
+        ┄ indeterminate: no valid order exists whether or not it took effect.
 
         read by process 3 returned 1. But read by process 2, which returned 2, had
         ended 0.001 ms before it began, and write 1 by process 0 had ended before that
         read began: from then on the earlier value can no longer be seen.
-        3 of 4 operations on this key suffice to show it, with 1 that may or may not
-        have happened (a second checker agrees).
+        3 of 4 operations on this key suffice to show it, with 1 indeterminate (a
+        second checker agrees).
 
-        checked      zones 1 key
-        words        hermes help linearizable"
+        help         hermes help linearizable"
     `);
     const counters = historyOf(
       [5, 6, 7, 8, 9].map((p) => `${p} invoke cas [${p},1]\n${p} ok cas [${p},1]`).join('\n'),
@@ -128,9 +126,8 @@ describe('a failure', () => {
 
         All of it.
 
-        and          1 more anomaly (--json names them all)
-        checked      wgl 1 key
-        words        hermes help linearizable"
+        and          1 more anomaly (--json lists them all)
+        help         hermes help linearizable"
     `);
   });
 
@@ -162,9 +159,8 @@ describe('a failure', () => {
           a
           b
 
-        and          1 more anomaly (--json names them all)
-        checked      divergent 1 key
-        words        hermes help divergent · hermes help crash · hermes help G1a"
+        and          1 more anomaly (--json lists them all)
+        help         hermes help divergent · hermes help crash · hermes help G1a"
     `);
     expect(verdictLine(verdict)).toBe(
       '✘ invalid   key 3: the replicas differ after all faults were healed, and 2 more',
@@ -175,25 +171,23 @@ describe('a failure', () => {
 
 test('a valid verdict shows the checker and the self-check when verbose', () => {
   const good = historyOf(STALE.replace('read 4', 'read 9'));
-  expect(textOf(good)).toMatchInlineSnapshot(`
-    "✔ valid   3 operations on 1 key are linearizable
-      checked      zones 1 key; linearization found and verified
-      power        2 of 2 planted violations would have been found
-      words        hermes help linearizable"
-  `);
+  expect(textOf(good)).toMatchInlineSnapshot(`"✔ valid   3 operations on 1 key are linearizable"`);
+  expect(verdictText({ verdict: checkHistory(good), history: good, verbose: true })).toMatch(
+    /checker +.*zones 1 key; linearization found and verified\n +self-check +2 of 2 artificial violations were detected$/,
+  );
   const weak = historyOf('0 invoke cas [null,1]\n0 ok cas [null,1]');
-  expect(textOf(weak)).toMatch(/weak {9}no violation/);
+  expect(textOf(weak)).toMatch(/weak {9}the history contains too little/);
   expect(verdictLine(checkHistory(weak))).toMatch(/\(weak\)$/);
   const replicas: Verdict = { valid: true, checker: 'divergent 2 keys', operations: 0, keys: 2 };
-  expect(verdictText({ verdict: { ...replicas, checkMs: 3 }, history: weak })).toBe(
-    '✔ valid   the replicas agree on 2 keys\n  checked      3 ms, divergent 2 keys',
+  expect(verdictText({ verdict: { ...replicas, checkMs: 3 }, history: weak, verbose: true })).toBe(
+    '✔ valid   the replicas agree on 2 keys\n  checker      3 ms, divergent 2 keys',
   );
 });
 
 test('an unknown verdict gives the reason and the number of decided keys', () => {
   expect(textOf(historyOf(''))).toMatchInlineSnapshot(`
     "? unknown   The history holds no operation.
-      words        hermes help unknown · hermes help nothing-to-check"
+      help         hermes help unknown · hermes help nothing-to-check"
   `);
   const verdict: Verdict = {
     valid: 'unknown',
@@ -207,13 +201,13 @@ test('an unknown verdict gives the reason and the number of decided keys', () =>
   expect(verdictText({ verdict, history: historyOf('') })).toMatchInlineSnapshot(`
     "? unknown   Key 1: the search reached its limit of number of steps at the end of
                 the read of event 1802, where 41 operations were open at once.
-      decided      9 of 10 keys (zones 9 keys; wgl 1 key)
-      words        hermes help unknown · hermes help budget"
+      decided      9 of 10 keys
+      help         hermes help unknown · hermes help budget"
   `);
   expect(verdictLine(verdict)).toMatch(/^\? unknown {3}budget: Key 1/);
   const { detail: _, ...whole } = { ...verdict, reason: 'fault-not-applied', checkMs: 14 } as const;
-  expect(verdictText({ verdict: whole, history: historyOf('') })).toContain(
-    '  checked      14 ms, zones 9 keys; wgl 1 key\n',
+  expect(verdictText({ verdict: whole, history: historyOf(''), verbose: true })).toContain(
+    '  checker      14 ms, zones 9 keys; wgl 1 key\n',
   );
 });
 

@@ -3,7 +3,7 @@
  * seed is printed.
  */
 import { describe, expect, test } from 'vitest';
-import { cases } from '../../base/cases.case.ts';
+import { cases, TEST_SEED } from '../../base/cases.case.ts';
 import type { Value } from '../../base/operation.ts';
 import { type Random, random } from '../../base/random.ts';
 
@@ -42,7 +42,6 @@ import { judgeZones } from './zones.ts';
 
 const FIXED = cases(1_000);
 const NEW = cases(100);
-const SEED = Math.floor(Date.now() / 1000);
 
 interface Path {
   readonly family: Family;
@@ -200,8 +199,8 @@ describe('fast paths agree with brute force', () => {
     expect(counts.invalid).toBeGreaterThan(FIXED / 20);
   });
 
-  test(`new ones, seed ${SEED}`, () => {
-    for (const path of PATHS) compare(path, seeds(`${SEED}/${path.family.name}`, NEW));
+  test(`new ones, seed ${TEST_SEED}`, () => {
+    for (const path of PATHS) compare(path, seeds(`${TEST_SEED}/${path.family.name}`, NEW));
   });
 });
 

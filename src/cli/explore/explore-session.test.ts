@@ -33,7 +33,7 @@ test('reports the number of states when valid', async () => {
   const { valid, document, text } = await session({ nodes: 2, writes: '1,1' });
   expect([valid, document['distinct'], document['depth']]).toEqual([true, 164, 11]);
   expect(text).toMatch(/^✔ valid .*\(164\)/);
-  expect(text).toContain('2 nodes, writes 1,1; any message may be lost, duplicated or reordered');
+  expect(text).toContain('2 nodes, writes 1,1; any message may be lost, duplicated or');
 });
 
 test('draws the counterexample when invalid', async () => {
@@ -89,12 +89,12 @@ describe('flags', () => {
   });
 
   test.each([
-    [{ config: '3-x' }, /no configuration/],
+    [{ config: '3-x' }, /Unknown configuration/],
     [{ writes: '1,1,1,1' }, /expected a count for each of 3 nodes/],
     [{ writes: '1,x' }, /expected a count/],
-    [{ invariant: ['I99'] }, /no invariant "I99"/],
+    [{ invariant: ['I99'] }, /Unknown invariant "I99"/],
     [{ bug: ['M99'] }, /no bug "M99"/],
-    [{ writes: '27' }, /More than 26/],
+    [{ writes: '27' }, /At most 26/],
   ])('rejects %j', (wrong, message) => {
     expect(() => boundsOf(flags(wrong), hermes)).toThrow(message);
   });

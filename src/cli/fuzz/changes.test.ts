@@ -5,9 +5,9 @@ import { PLAN, progress } from './progress.case.ts';
 test("reports each fault and each change of a node's state once", () => {
   const changes = changesOf(PLAN);
   expect(changes(progress())).toEqual([
-    '  0.0 s  begins  partition one {n1 n2 | n3}',
-    '  0.5 s  ends    partition one {n1 n2 | n3}',
-    '  1.0 s  begins  partition one {n1 n2 | n3}',
+    '  0.0 s  start   partition one {n1 n2 | n3}',
+    '  0.5 s  end     partition one {n1 n2 | n3}',
+    '  1.0 s  start   partition one {n1 n2 | n3}',
     '  1.5 s  n1      serving, epoch 3',
     '  1.5 s  n2      serving, epoch 3',
     '  1.5 s  n3      silent',

@@ -18,7 +18,7 @@ export const OWN_WORDS = [
     word: 'cas',
     short: 'c',
     takes: 'KEY OLD NEW',
-    does: 'write NEW if the value is OLD (nil: if the key is absent)',
+    does: 'write NEW if the value is OLD (nil if absent)',
   },
   { word: 'connect', takes: 'NODE', does: 'switch to another node' },
   { word: 'trace', takes: 'on|off', does: 'trace every node, for hermes diagram' },

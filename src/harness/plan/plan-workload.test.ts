@@ -47,7 +47,9 @@ describe('--max-txn-length', () => {
       'the workload rmw has no transactions',
     );
     const plain = { ...bank, operations: ['read', 'append'] } as PlanContext;
-    expect(() => planTxnLength(2, lists, plain)).toThrow('bank does not name txn');
+    expect(() => planTxnLength(2, lists, plain)).toThrow(
+      'bank does not support multi-key transactions',
+    );
   });
 
   test('appears in the repeat command', () => {

@@ -3,7 +3,10 @@ import { prepareTest } from './test-setup.ts';
 
 test('--client with --address assumes nothing about the nodes', async () => {
   const { context } = await prepareTest({ client: process.execPath, address: '127.0.0.1:1' });
-  expect(context).toMatchObject({ system: 'external', protocol: undefined });
+  expect(context).toMatchObject({
+    system: 'external',
+    subject: expect.not.objectContaining({ protocol: expect.anything() }),
+  });
 });
 
 test('rejects a URL for a built-in client without printing its password', async () => {

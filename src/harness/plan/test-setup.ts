@@ -11,7 +11,7 @@ import type { Build } from '../target/find-program.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { Nemesis } from '../nemesis/fault.ts';
 import type { System } from '../target.ts';
-import { resolveBin } from '../../base/resolve-bin.ts';
+import { resolveBin } from '../../base/modules/resolve-bin.ts';
 import { type BuildInfo, buildInfo } from '../runner/build-info.ts';
 import { given } from '../../base/given.ts';
 import { CLIENT_OPERATIONS, driveBy } from '../runner/client-program.ts';

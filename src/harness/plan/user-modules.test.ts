@@ -54,6 +54,6 @@ describe("a user's file", () => {
 
   test('reports a missing file', async () => {
     await expect(loadWorkload(join(dir, 'absent.ts'))).rejects.toThrow(/cannot be read \(ENOENT\)/);
-    await expect(loadWorkload('absent')).rejects.toThrow(/no workload "absent"/);
+    await expect(loadWorkload('absent')).rejects.toThrow(/unknown workload "absent"/);
   });
 });

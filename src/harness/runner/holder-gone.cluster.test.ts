@@ -37,7 +37,7 @@ test('ends as unknown with the reason as soon as the supervisor is killed', asyn
   expect(verdict).toMatchObject({
     valid: 'unknown',
     reason: 'holder-gone',
-    why: expect.stringMatching(/^the holder of the cluster is gone \(SIGKILL\), \d/),
+    why: expect.stringMatching(/^the cluster's supervisor exited \(SIGKILL\), \d/),
   });
   expect(results).toMatchObject({ valid: 'unknown', reason: 'holder-gone' });
   expect(killedMs).toBeGreaterThan(0);

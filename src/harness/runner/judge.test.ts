@@ -153,7 +153,7 @@ describe('the verdict of a run', () => {
       expect(judge(checked, driven, strict)).toMatchObject({
         valid: 'unknown',
         reason: 'lost',
-        why: expect.stringMatching(/^n1, n2 and n3 say that the data is lost/),
+        why: expect.stringMatching(/^n1, n2 and n3 report that the data is lost/),
       });
     expect(judge(INVALID, driven, strict).valid).toBe(false);
   });

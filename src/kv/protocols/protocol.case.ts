@@ -22,8 +22,6 @@ import type { Effects, Machine } from './machine.ts';
 import { NO_EFFECTS } from './machine.ts';
 import { type Protocol, timingOf } from './protocol.ts';
 
-const SEEDS = Number(process.env['HERMES_SEEDS'] ?? 80);
-
 export interface Conformance {
   /** Runs of each mode. Default 80, or `HERMES_SEEDS`. */
   readonly seeds?: number;
@@ -36,8 +34,9 @@ export interface Conformance {
 /** Defines the tests of one protocol. */
 export function conforms(
   protocol: Protocol,
-  { seeds = SEEDS, restful = ['V'], bugs = true }: Conformance = {},
+  { seeds: defaultSeeds = 80, restful = ['V'], bugs = true }: Conformance = {},
 ): void {
+  const seeds = Number(process.env['HERMES_SEEDS'] ?? defaultSeeds);
   describe.each([...protocol.modes])('used as $name', ({ name, promises }) => {
     test(
       `keeps its promise and comes to rest, in ${seeds} runs`,

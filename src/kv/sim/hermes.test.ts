@@ -2,10 +2,10 @@
  * Random requests, random faults, random options: the Hermes machine keeps its invariants after
  * every step, its clients see one copy, and once everything is healed all comes to rest.
  *
- * A failure prints its shrunk steps; put them into `found/`. `HERMES_SEED=n` sets where the new
- * seeds begin, `HERMES_SEED_SECONDS=n` for how long they are tried (default 3).
+ * A failure prints its shrunk steps; put them into `found/`.
  */
 import { describe, expect, test } from 'vitest';
+import { cases, TEST_SEED } from '../../base/cases.case.ts';
 import {
   FIXED,
   mustStand,
@@ -58,14 +58,9 @@ describe('fixed seeds', () => {
   });
 });
 
-test('new seeds', { timeout: 180_000 }, () => {
-  const first = Number(process.env['HERMES_SEED'] ?? Date.now() % 1_000_000_000);
-  const seconds = Number(process.env['HERMES_SEED_SECONDS'] ?? 3);
-  const end = performance.now() + seconds * 1000;
-  let seed = first;
-  for (; performance.now() < end || seed === first; seed++)
+test(`passes the seeds from ${TEST_SEED} on`, { timeout: cases(180_000) }, () => {
+  for (let seed = TEST_SEED; seed < TEST_SEED + cases(100); seed++)
     runs(seed, { nodes: [2, 3, 3, 4, 5], views: seed % 3 === 0, keys: [1, 4], clients: [2, 12] });
-  console.log(`${seed - first} new seeds from HERMES_SEED=${first}: all stood`);
 });
 
 test('a failing seed names itself and prints its steps', () => {

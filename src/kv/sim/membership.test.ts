@@ -3,11 +3,11 @@
  * nodes that leave and come back: views are agreed on, leases hold, nothing is lost that was
  * promised, and once everything is healed every node serves again (invariants I1 to I13, M1 to M7).
  *
- * A failure prints its shrunk steps. `HERMES_SEED=n` sets where the new seeds begin,
- * `HERMES_SEED_SECONDS=n` for how long they are tried (default 3).
+ * A failure prints its shrunk steps.
  */
 import type { MembershipTiming } from '../protocols/membership/timing.ts';
 import { describe, expect, test } from 'vitest';
+import { cases, TEST_SEED } from '../../base/cases.case.ts';
 import type { Config } from '../protocols/machine.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { mustStand } from './hermes.case.ts';
@@ -120,15 +120,9 @@ test(
   },
 );
 
-const seconds = Number(process.env['HERMES_SEED_SECONDS'] ?? 3);
-
-test('new seeds', { timeout: 180_000 + seconds * 1000 }, () => {
-  const first = Number(process.env['HERMES_SEED'] ?? Date.now() % 1_000_000_000);
-  const end = performance.now() + seconds * 1000;
-  let seed = first;
-  for (; performance.now() < end || seed === first; seed++)
+test(`passes the seeds from ${TEST_SEED} on`, { timeout: cases(180_000) }, () => {
+  for (let seed = TEST_SEED; seed < TEST_SEED + cases(20); seed++)
     stands(seed, { nodes: [3, 3, 4, 5], keys: [1, 4], clients: [2, 10] });
-  console.log(`${seed - first} new seeds of membership from HERMES_SEED=${first}: all stood`);
 });
 
 test('without faults the first view stays, and everybody serves', () => {

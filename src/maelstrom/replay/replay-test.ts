@@ -8,7 +8,7 @@ import type { TestEvent } from '../history.ts';
 import { type JournalEvent, readJournal, trafficOf } from '../network/journal.ts';
 import { seededServices } from '../network/services.ts';
 import { Nodes, type NodeExit, lastWords } from '../nodes/nodes.ts';
-import { resolveBin } from '../../base/resolve-bin.ts';
+import { resolveBin } from '../../base/modules/resolve-bin.ts';
 import { NoAnswer } from '../../harness/wire/node-protocol/errors.ts';
 import { checkedAnswer } from '../../harness/wire/node-protocol/form.ts';
 import { type Body, shown } from '../../harness/wire/node-protocol/message.ts';

@@ -1,5 +1,5 @@
 import { access, constants, realpath, stat } from 'node:fs/promises';
-import { UserError } from './user-error.ts';
+import { UserError } from '../user-error.ts';
 
 /** Resolves symbolic links in the path of an executable. Throws a `UserError` if it is not one. */
 export async function resolveBin(bin: string, flag = '--bin'): Promise<string> {

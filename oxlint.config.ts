@@ -1,0 +1,138 @@
+import { defineConfig, type OxlintOverride } from 'oxlint';
+
+/** The import order of `src/README.md`. A part may import only from earlier entries, and not from its siblings. */
+const ORDER = [
+  ['src/base'],
+  ['src/history'],
+  ['src/checkers'],
+  ['src/harness'],
+  ['workloads', 'targets'],
+  ['src/kv', 'src/maelstrom'],
+  ['src/bench'],
+  ['src/report'],
+  ['src/web'],
+  ['src/cli'],
+  ['commands'],
+];
+const PARTS = ORDER.flat();
+const TESTS = ['**/*.{test,case,bench}.{ts,tsx}'];
+
+/** This code uses no clock, randomness, timer or I/O, so it is deterministic and also runs in a browser. */
+const PURE = [
+  'src/base/**',
+  'src/checkers/**',
+  'src/harness/{clients,nemesis,wire}/**',
+  'src/kv/{codec,protocols,resp,scene,sim,trace}/**',
+  'workloads/**',
+];
+const IMPURE = [
+  'src/base/modules/**',
+  'src/checkers/analyze/**',
+  'src/harness/wire/node-protocol/node-process.ts',
+  'src/kv/scene/page-text.ts',
+  'src/kv/scene/scene-link.ts',
+  'src/kv/trace/gather-trace.ts',
+];
+const IMPURE_GLOBALS =
+  'Buffer Date crypto fetch global globalThis performance process queueMicrotask require setImmediate setInterval setTimeout'.split(
+    ' ',
+  );
+
+/** Each override replaces the whole rule, so the one for pure files repeats the order's patterns. */
+function restrictPart(part: string): OxlintOverride[] {
+  const rank = ORDER.findIndex((parts) => parts.includes(part));
+  const others = ORDER.slice(rank)
+    .flat()
+    .filter((other) => other !== part);
+  const patterns = [
+    ...others.map((other) => ({
+      // Leaving `src` takes at least two steps up, unlike reaching a sibling such as `maelstrom/workloads`.
+      regex: other.startsWith('src/')
+        ? `^(\\.\\./)+(src/)?${other.slice('src/'.length)}/`
+        : `^(\\.\\./){${part.startsWith('src/') ? 2 : 1},}${other}/`,
+      message: `${part} must not import ${other}; see src/README.md.`,
+    })),
+    { regex: '/api\\.ts$', message: 'api.ts is only for users.' },
+  ];
+  const noPackages = {
+    regex: '^[^.]',
+    allowTypeImports: true,
+    message: 'Pure code imports no packages.',
+  };
+  const pure = PURE.filter((glob) => glob.startsWith(`${part}/`));
+  return [
+    {
+      files: [`${part}/**`],
+      excludeFiles: TESTS,
+      rules: { 'no-restricted-imports': ['error', { patterns }] },
+    },
+    {
+      files: pure,
+      excludeFiles: [...IMPURE, ...TESTS],
+      rules: { 'no-restricted-imports': ['error', { patterns: [...patterns, noPackages] }] },
+    },
+  ];
+}
+
+export default defineConfig({
+  plugins: ['typescript', 'unicorn', 'oxc', 'import', 'vitest', 'react'],
+  options: { typeAware: true, denyWarnings: true },
+  categories: { correctness: 'error' },
+  rules: {
+    eqeqeq: 'error',
+    'no-var': 'error',
+    'prefer-const': 'error',
+    'no-fallthrough': 'error',
+    'no-console': 'error',
+    'import/no-cycle': ['error', { ignoreTypes: false }],
+    'import/no-self-import': 'error',
+    'typescript/consistent-type-imports': 'error',
+    'typescript/no-explicit-any': 'error',
+    'typescript/no-floating-promises': 'error',
+    'typescript/no-misused-promises': ['error', { checksVoidReturn: false }],
+    'typescript/only-throw-error': 'error',
+    'typescript/prefer-ts-expect-error': 'error',
+    'typescript/switch-exhaustiveness-check': [
+      'error',
+      { considerDefaultExhaustiveForUnions: true },
+    ],
+    'typescript/restrict-template-expressions': 'off',
+    'typescript/unbound-method': 'off',
+    'unicorn/no-useless-spread': 'off',
+    'vitest/expect-expect': 'off',
+    'vitest/no-conditional-expect': 'off',
+    'vitest/no-standalone-expect': 'off',
+    'vitest/valid-expect': ['error', { maxArgs: 2 }],
+    'vitest/require-mock-type-parameters': 'off',
+    'no-unused-vars': ['error', { argsIgnorePattern: '^_', varsIgnorePattern: '^_' }],
+  },
+  overrides: [
+    {
+      files: [
+        '.ci/**',
+        'bin/**',
+        'scripts/**',
+        'bench/**',
+        'examples/**',
+        '**/*.test.ts',
+        '**/*.case.ts',
+      ],
+      rules: { 'no-console': 'off' },
+    },
+    // A protocol refers to the types of its models and scripts, and they refer to the protocol's.
+    {
+      files: ['src/kv/protocols/**', 'src/history/columnar/**', ...TESTS],
+      rules: { 'import/no-cycle': ['error', { ignoreTypes: true }] },
+    },
+    ...PARTS.flatMap(restrictPart),
+    {
+      files: PURE,
+      excludeFiles: [...IMPURE, ...TESTS],
+      rules: {
+        'no-restricted-globals': ['error', ...IMPURE_GLOBALS],
+        'no-restricted-properties': ['error', { object: 'Math', property: 'random' }],
+      },
+    },
+  ],
+  ignorePatterns: ['dist', 'coverage', 'histories'],
+});
