@@ -9,15 +9,15 @@ import { OLDEST, isTooOld } from './oldest-node.cjs';
 const CANNOT_START = 254; // The exit code for user errors; src/cli/ending.ts lists all codes.
 const root = fileURLToPath(new URL('..', import.meta.url));
 
-if (isTooOld) await startElsewhere();
+if (isTooOld) await reexecute();
 else await start();
 
 async function start() {
   if (process.env.HERMES_HANDED_OVER !== undefined) (await import('./own-node.js')).followParent();
   const built = ['src/cli/main.js', 'commands'].map((part) => `${root}dist/${part}`);
   if (!built.every((path) => existsSync(path))) {
-    const mend = existsSync(`${root}node_modules`) ? 'npm run build' : 'npm ci';
-    refuse('hermes is not built: the dist directory is missing.', `Run ${mend} in ${root}.`);
+    const fix = existsSync(`${root}node_modules`) ? 'npm run build' : 'npm ci';
+    fail('hermes is not built: the dist directory is missing.', `Run ${fix} in ${root}.`);
     return;
   }
   module.enableCompileCache?.();
@@ -28,19 +28,19 @@ async function start() {
   await main({ root });
 }
 
-async function startElsewhere() {
+async function reexecute() {
   const { handOver, ownNode } = await import('./own-node.js');
   try {
     await handOver(ownNode(), fileURLToPath(import.meta.url));
   } catch (error) {
-    refuse(
+    fail(
       `hermes needs Node ${OLDEST} or later; this is Node ${process.versions.node}, and ${error.message}`,
       'Install Node 24, then try again.',
     );
   }
 }
 
-function refuse(message, hint) {
+function fail(message, hint) {
   process.stderr.write(`Error: ${message}\n  ${hint}\n`);
   process.exitCode = CANNOT_START;
 }

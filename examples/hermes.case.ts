@@ -36,10 +36,10 @@ export async function hermes(
   env: Readonly<Record<string, string>> = {},
 ): Promise<CommandResult> {
   const dir = await mkdtemp(join(tmpdir(), 'hermes-example-'));
-  const own = { HERMES_STATE: join(dir, 's'), HERMES_RUNTIME: 'process' };
+  const isolation = { HERMES_STATE: join(dir, 's'), HERMES_RUNTIME: 'process' };
   const child = spawn(process.execPath, [LAUNCHER, ...args, '--json'], {
     cwd: dir,
-    env: { ...process.env, ...own, ...env },
+    env: { ...process.env, ...isolation, ...env },
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   let stdout = '';

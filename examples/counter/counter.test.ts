@@ -16,14 +16,14 @@ async function runClients(options: { readonly fixed: boolean }): Promise<History
   const server = createServer(counter(options));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/visits`;
-  const ask = async (method: string): Promise<number> =>
+  const send = async (method: string): Promise<number> =>
     Number(await (await fetch(url, { method })).text());
 
   const { run, history } = record();
   const client = async (me: number): Promise<void> => {
     for (let round = 0; round < ROUNDS; round++) {
-      await run(me, { f: 'add', key: 1, value: 1 }, () => ask('POST'));
-      await run(me, { f: 'read', key: 1, value: null }, () => ask('GET'));
+      await run(me, { f: 'add', key: 1, value: 1 }, () => send('POST'));
+      await run(me, { f: 'read', key: 1, value: null }, () => send('GET'));
     }
   };
   await Promise.all(Array.from({ length: CLIENTS }, (_, me) => client(me)));

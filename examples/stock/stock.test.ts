@@ -44,9 +44,9 @@ test('hermes check loads the model and the checker from files', async () => {
   const { header, events } = await sellOut(new Stock(GOODS));
   const file = join(dir, 'stock.jsonl');
   await writeFile(file, [header, ...events].map((line) => JSON.stringify(line)).join('\n'));
-  const own = ['--model', examplePath('model.ts', import.meta.url)];
+  const model = ['--model', examplePath('model.ts', import.meta.url)];
   const checker = `linearizable,${examplePath('checker.ts', import.meta.url)}`;
-  const { code, document } = await hermes(['check', file, ...own, '--checker', checker]);
+  const { code, document } = await hermes(['check', file, ...model, '--checker', checker]);
   expect(document).toMatchObject({
     valid: true,
     properties: [{ name: 'no-gaps', valid: true }],

@@ -3,7 +3,7 @@ import { lettersOf } from './explain/matter.ts';
 import { type RunFacts, remarksText, whyText } from './explain/told.ts';
 import { readJournal, trafficOf } from './network/journal.ts';
 import type { Progress } from './run-test.ts';
-import { prettyEdn } from './store/edn-text.ts';
+import { prettyEdn } from '../history/formats/write-edn.ts';
 import { type Judged, type StoredTest, judgeTest } from './store/stored-test.ts';
 
 export { challengeNamed, flagsBeside, measured } from './challenges.ts';

@@ -194,5 +194,5 @@ test('reports a node that is silent, writes garbage or exits, with its last outp
   writeFileSync(path, SHORT, { mode: 0o755 });
   const short = await run('echo', 'echo', { bin: path });
   expect(short.crashed[0]).toMatchObject({ how: 'with exit status 7', logged: ['done'] });
-  await expect(run('echo', 'echo', { bin: '/nope' })).rejects.toThrow('there is no such file');
+  await expect(run('echo', 'echo', { bin: '/nope' })).rejects.toThrow('no such file');
 });

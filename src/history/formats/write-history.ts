@@ -5,6 +5,7 @@
  */
 import type { Value } from '../../base/operation.ts';
 import type { FinalSample, History, HistoryEvent, NemesisEvent } from '../event.ts';
+import { edn, keyword } from './write-edn.ts';
 
 export const FORMATS = ['jsonl', 'edn', 'elle'] as const;
 export type WrittenFormat = (typeof FORMATS)[number];
@@ -100,49 +101,37 @@ function fieldsOf(event: HistoryEvent, keyed: boolean) {
 }
 
 function ednLine(event: HistoryEvent | NemesisEvent, keyed: boolean): string {
-  if (isFault(event)) return ednMap(event);
-  const { process, type, f, value, ...rest } = fieldsOf(event, keyed);
-  const isTxn = f === 'txn' && Array.isArray(value);
-  const held = isTxn ? `[${(value as readonly Value[]).map(micro).join(' ')}]` : edn(value);
-  const who = typeof process === 'number' ? process : keyword(process);
-  const others = Object.entries(rest).filter(([, told]) => told !== undefined);
-  const fields = others.map(
-    ([name, told]) => `:${name} ${told === true ? 'true' : edn(told as Value)}`,
-  );
-  return `{${[`:process ${who}`, `:type :${type}`, `:f ${keyword(f)}`, `:value ${held}`, ...fields].join(', ')}}`;
-}
-
-/** A micro-operation: its name is a keyword. */
-function micro(value: Value): string {
-  if (!Array.isArray(value)) return edn(value);
-  const [f, ...rest] = value as readonly Value[];
-  return `[${[typeof f === 'string' ? keyword(f) : edn(f ?? null), ...rest.map(edn)].join(' ')}]`;
-}
-
-/** A word as a keyword, where it can be one. */
-function keyword(word: string): string {
-  return /^[\w*+!?<>=.-]+$/.test(word) ? `:${word}` : edn(word);
-}
-
-function edn(value: Value): string {
-  if (value === null) return 'nil';
-  if (typeof value === 'number') return String(value);
-  if (typeof value === 'string') return JSON.stringify(value);
-  if (Array.isArray(value)) return `[${(value as readonly Value[]).map(edn).join(' ')}]`;
-  return JSON.stringify((value as { b64: string }).b64);
-}
-
-/** Whatever JSON holds; the fields of an object become keywords, and so does what every event names. */
-function ednMap(fields: object): string {
-  const entries = Object.entries(fields).map(([name, value]: [string, unknown]) => {
-    const word = typeof value === 'string' && (name === 'process' || name === 'type');
-    return `${keyword(name)} ${word ? keyword(value) : ednOf(value)}`;
+  if (isFault(event)) return edn(withKeywords(event));
+  const { process, type, f, value, result, observed, ...rest } = fieldsOf(event, keyed);
+  return edn({
+    process: typeof process === 'number' ? process : keyword(process),
+    type: keyword(type),
+    f: keyword(f),
+    value: f === 'txn' && Array.isArray(value) ? value.map(microOperation) : ednValue(value),
+    result: ednValue(result),
+    observed: ednValue(observed),
+    ...rest,
   });
-  return `{${entries.join(', ')}}`;
 }
 
-function ednOf(value: unknown): string {
-  if (Array.isArray(value)) return `[${value.map(ednOf).join(' ')}]`;
-  if (typeof value === 'boolean') return String(value);
-  return typeof value === 'object' && value !== null ? ednMap(value) : edn(value as Value);
+/** Turns the name of a micro-operation into a keyword. */
+function microOperation(value: Value): unknown {
+  if (!Array.isArray(value)) return ednValue(value);
+  const [f = null, ...rest] = value as readonly Value[];
+  return [typeof f === 'string' ? keyword(f) : ednValue(f), ...rest.map(ednValue)];
+}
+
+/** Replaces binary values with their base64 text. */
+function ednValue(value: Value | undefined): unknown {
+  if (Array.isArray(value)) return value.map(ednValue);
+  return typeof value === 'object' && value !== null ? (value as { b64: string }).b64 : value;
+}
+
+/** Turns the `process` and `type` of a nemesis event, and of the final sample inside it, into keywords. */
+function withKeywords(x: unknown, name?: string): unknown {
+  if (typeof x === 'string' && (name === 'process' || name === 'type')) return keyword(x);
+  if (typeof x !== 'object' || x === null || Array.isArray(x)) return x;
+  return Object.fromEntries(
+    Object.entries(x).map(([key, value]) => [key, withKeywords(value, key)]),
+  );
 }

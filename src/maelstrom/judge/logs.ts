@@ -6,7 +6,7 @@ import { within } from '../../base/within.ts';
 import type { TestEvent } from '../history.ts';
 import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
 import { shown } from '../../harness/wire/node-protocol/message.ts';
-import { fromJson, keyword } from '../store/edn-text.ts';
+import { fromJson, keyword } from '../../history/formats/write-edn.ts';
 import { type Entries, type LogStep, pollsOf } from '../workloads/log-steps.ts';
 import type { Judgement, Problem } from '../workloads/workload.ts';
 import { lagsOf, worstOf } from './realtime-lag.ts';

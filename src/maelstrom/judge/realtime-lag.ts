@@ -1,7 +1,7 @@
 /** Measures consumer lag: how long a log has held a message newer than the last one that a consumer has seen. */
 import { within } from '../../base/within.ts';
 import type { TestEvent } from '../history.ts';
-import { fromJson } from '../store/edn-text.ts';
+import { fromJson } from '../../history/formats/write-edn.ts';
 import { highestOf } from '../workloads/log-steps.ts';
 
 export interface Lag {

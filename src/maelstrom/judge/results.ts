@@ -3,7 +3,7 @@ import { worst } from '../../checkers/verdict.ts';
 import type { TestEvent } from '../history.ts';
 import type { Count, Traffic } from '../network/journal.ts';
 import { shown } from '../../harness/wire/node-protocol/message.ts';
-import { keyword } from '../store/edn-text.ts';
+import { keyword } from '../../history/formats/write-edn.ts';
 import type { Judgement, Problem } from '../workloads/workload.ts';
 
 export type Valid = boolean | 'unknown';

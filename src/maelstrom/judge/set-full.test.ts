@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type Op, overlapping, sequential } from '../history.case.ts';
 import type { TestEvent } from '../history.ts';
-import type { Seq } from '../store/edn-text.ts';
+import type { Seq } from '../../history/formats/write-edn.ts';
 import { judgeSet } from './set-full.ts';
 
 const judge = (history: readonly TestEvent[]): Record<string, unknown> => {

@@ -7,7 +7,7 @@ import { quantile } from '../../base/quantile.ts';
 import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
 import { shown } from '../../harness/wire/node-protocol/message.ts';
 import type { TestEvent } from '../history.ts';
-import { Seq, fromJson, keyword } from '../store/edn-text.ts';
+import { Seq, fromJson, keyword } from '../../history/formats/write-edn.ts';
 import type { Judgement, Problem } from '../workloads/workload.ts';
 
 interface Element {

@@ -15,7 +15,7 @@ import { parseJson } from '../../harness/wire/node-protocol/json.ts';
 import type { TestOptions } from '../test-options.ts';
 import type { WorkloadOptions } from '../workloads/workload.ts';
 import { workloadNamed } from '../workloads/workloads.ts';
-import { prettyEdn } from './edn-text.ts';
+import { prettyEdn } from '../../history/formats/write-edn.ts';
 import { historyEdn, historyText } from './history-text.ts';
 
 /** The format version of `test.json`. */

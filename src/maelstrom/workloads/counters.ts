@@ -2,7 +2,7 @@
 import type { TestEvent } from '../history.ts';
 import { whole } from '../../harness/wire/node-protocol/form.ts';
 import { shown } from '../../harness/wire/node-protocol/message.ts';
-import { Seq } from '../store/edn-text.ts';
+import { Seq } from '../../history/formats/write-edn.ts';
 import { finalRead } from './sets.ts';
 import { type Judgement, type MaelstromWorkload, adder, mix } from './workload.ts';
 

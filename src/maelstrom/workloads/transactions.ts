@@ -5,7 +5,7 @@ import type { Value } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import type { TestEvent } from '../history.ts';
 import { toValue } from '../judge/values.ts';
-import { fromJson, keyword } from '../store/edn-text.ts';
+import { fromJson, keyword } from '../../history/formats/write-edn.ts';
 import {
   type Judgement,
   type MaelstromWorkload,

@@ -4,7 +4,7 @@ import type { TestEvent } from '../history.ts';
 import { anything } from '../../harness/wire/node-protocol/form.ts';
 import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
 import { shown } from '../../harness/wire/node-protocol/message.ts';
-import { fromJson } from '../store/edn-text.ts';
+import { fromJson } from '../../history/formats/write-edn.ts';
 import type { MaelstromWorkload } from './workload.ts';
 
 const ANSWER = { type: 'generate_ok', fields: { id: anything } };

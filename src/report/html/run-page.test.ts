@@ -99,7 +99,7 @@ test('states the verdict and includes every section', () => {
   expect(page).toContain('valid: 2,000 operations on 10 keys are linearizable');
   expect(page).toContain('18 of 18 violations injected');
   expect(page).toContain('hermes fuzz --seed 7');
-  for (const part of ['The run over time', '<h2>Operations', '<h2>Errors', '<h2>Nodes'])
+  for (const part of ['The run over time', '<h2>Operations', '<h2>Client errors', '<h2>Nodes'])
     expect(page).toContain(part);
   expect(names.filter((name) => name === 'script')).toHaveLength(1);
   expect(page).toContain('kill one {n2}');

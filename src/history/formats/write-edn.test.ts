@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Seq, edn, fromJson, keyword, prettyEdn } from './edn-text.ts';
+import { Seq, edn, fromJson, keyword, prettyEdn } from './write-edn.ts';
 
 test('prints maps, sets, sequences and keywords as Clojure does', () => {
   const x = {
