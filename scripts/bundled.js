@@ -9,6 +9,8 @@ export const BUNDLED = [
   'src/web/server/archive',
   'src/cli/cluster/steps',
   'src/base/modules/jiti',
+  'src/harness/cluster/execa',
+  'src/harness/cluster/docker/image/archive',
   'src/history/formats/csv-events',
   'src/report/check-flags',
   'src/report/check-report',

@@ -1,12 +1,20 @@
 /** The target for etcd 3.4 and later, accessed through its JSON gateway. */
-import type { Mode } from '../src/base/mode.ts';
-import { Definite, type Op, type Value } from '../src/base/operation.ts';
+import {
+  Definite,
+  type Mode,
+  type NodeInfo,
+  type NodePlace,
+  type Op,
+  type Program,
+  type StartOptions,
+  type Target,
+  type Value,
+} from '../src/harness/target-api.ts';
 import { call, encoded, type Json, keyName, runRange, valueOf } from './etcd/client.ts';
 import { etcdSetting } from './etcd/flags.ts';
 import { LeaseLocks, revokeLeases } from './etcd/locks.ts';
 import { EtcdWatch } from './etcd/watch.ts';
 import { onAnyNode } from './shared/run-namespace.ts';
-import type { NodeInfo, NodePlace, Program, StartOptions, Target } from '../src/harness/target.ts';
 
 const LOCK_CAVEAT =
   'The lock workload checks mutual exclusion, which etcd does not promise: a lease can expire while its client still uses the lock.';

@@ -3,7 +3,13 @@ import { awaitReplication } from './shared/await-replication.ts';
 import { withConnection } from './shared/message-client.ts';
 import { MysqlClient } from './mysql/client.ts';
 import { connectMysql, createTable, dropDatabase, peekMysql } from './mysql/database.ts';
-import type { NodeInfo, NodePlace, Program, StartOptions, Target } from '../src/harness/target.ts';
+import type {
+  NodeInfo,
+  NodePlace,
+  Program,
+  StartOptions,
+  Target,
+} from '../src/harness/target-api.ts';
 import { serverOf } from './mariadb.ts';
 
 const LIBRARY = 'libgalera_smm.so';

@@ -1,5 +1,5 @@
 /** The target for a single MariaDB server. See `galera.ts` for a replicated cluster. */
-import type { NodeInfo, Program, Target } from '../src/harness/target.ts';
+import type { NodeInfo, Program, Target } from '../src/harness/target-api.ts';
 import { MysqlClient } from './mysql/client.ts';
 import { connectMysql, createTable, dropDatabase, peekMysql } from './mysql/database.ts';
 import { LONG_FORK_CAVEAT } from './sql/operations.ts';

@@ -1,9 +1,17 @@
 /** The target for a replica set of MongoDB 5.0 or later, which the first node initiates. */
-import { Unavailable, type Value } from '../src/base/operation.ts';
-import { within } from '../src/base/within.ts';
+import {
+  type Client,
+  closeOnFailure,
+  type NodeInfo,
+  type NodePlace,
+  type Program,
+  type Target,
+  Unavailable,
+  type Value,
+} from '../src/harness/target-api.ts';
 import { awaitReplication } from './shared/await-replication.ts';
 import type { Document } from './mongodb/bson.ts';
-import { withConnection } from './shared/message-client.ts';
+import { type Address, withConnection } from './shared/message-client.ts';
 import { MongoClient, ServerTimes } from './mongodb/mongodb-client.ts';
 import {
   type Concerns,
@@ -11,10 +19,7 @@ import {
   invokeMongo,
   type MongoKeys,
 } from './mongodb/mongodb-operations.ts';
-import { closedIfLate } from '../src/harness/target/open-socket.ts';
 import { isExternal, onAnyNode, runNamespace } from './shared/run-namespace.ts';
-import type { Address } from '../src/harness/cluster/testbed/network.ts';
-import type { Client, NodeInfo, NodePlace, Program, Target } from '../src/harness/target.ts';
 
 /** The guarantees of a single server, which the modes `local` and `w1` keep only until a failover. */
 const SINGLE_SERVER = ['linearizable', 'snapshot-isolation'];
@@ -68,7 +73,9 @@ function mongodb(mode: string): Target {
   /** A client that reconnects continues the causally consistent session of its node. */
   const times = new Map<string, ServerTimes>();
   const connectInMode: Target['connect'] = (node, signal) => {
-    const session = within(times, `${node.run}/${node.name}`, () => new ServerTimes());
+    const id = `${node.run}/${node.name}`;
+    const session = times.get(id) ?? new ServerTimes();
+    times.set(id, session);
     return connect(node, mode, session, signal);
   };
   return {
@@ -187,9 +194,10 @@ async function connect(
   signal: AbortSignal,
 ): Promise<Client> {
   const own = await MongoClient.open(node, signal, session);
-  return closedIfLate(own, signal, async () => {
+  return closeOnFailure(own, signal, async () => {
     const primary = await openPrimary(own, node, signal);
-    if (isExternal(node)) within(externalSessions, node.run, () => []).push(primary.lsid);
+    if (isExternal(node))
+      externalSessions.set(node.run, [...(externalSessions.get(node.run) ?? []), primary.lsid]);
     const read = mode === 'w1' ? 'local' : (mode as Concerns['read']);
     const concerns = { ...mongoKeys(node), read, write: mode === 'w1' ? 1 : 'majority' } as const;
     return {

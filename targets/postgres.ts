@@ -1,8 +1,15 @@
 /** The target for PostgreSQL. The first node is the primary, and the others are streaming standbys. */
-import { type Op } from '../src/base/operation.ts';
+import {
+  type Client,
+  closeOnFailure,
+  type NodeInfo,
+  type NodePlace,
+  type Op,
+  type Program,
+  type Target,
+} from '../src/harness/target-api.ts';
 import { awaitReplication } from './shared/await-replication.ts';
 import { withConnection } from './shared/message-client.ts';
-import { closedIfLate } from '../src/harness/target/open-socket.ts';
 import { PostgresClient } from './postgres/client.ts';
 import { isExternal, runNamespace } from './shared/run-namespace.ts';
 import {
@@ -13,7 +20,6 @@ import {
   SQL_TABLE,
   type SqlKeys,
 } from './sql/operations.ts';
-import type { Client, NodeInfo, NodePlace, Program, Target } from '../src/harness/target.ts';
 
 /** Debian, PostgreSQL's own RPMs and Homebrew keep each major version in a directory outside the PATH. */
 const FOLDERS = [
@@ -159,7 +165,7 @@ async function connect(node: NodeInfo, mode: string, signal: AbortSignal): Promi
   const standby = readsStandbys(mode);
   const primary = await PostgresClient.open(primaryOf(node), signal);
   const own = standby
-    ? await closedIfLate(primary, signal, () => PostgresClient.open(node, signal))
+    ? await closeOnFailure(primary, signal, () => PostgresClient.open(node, signal))
     : primary;
   const level = standby ? 'repeatable read' : mode.replace('-', ' ');
   const dialect = { ...UPSERT, ...sqlKeys(node), begin: `BEGIN ISOLATION LEVEL ${level}` };

@@ -4,10 +4,19 @@
  */
 import { createHash } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Mode } from '../src/base/mode.ts';
-import { Unavailable } from '../src/base/operation.ts';
+import {
+  type Client,
+  closeOnFailure,
+  type Mode,
+  type NodeInfo,
+  type NodePlace,
+  type Program,
+  RespClient,
+  type Target,
+  Unavailable,
+} from '../src/harness/target-api.ts';
+import type { Address } from './shared/message-client.ts';
 import { keyPrefix } from './shared/key-prefix.ts';
-import { closedIfLate } from '../src/harness/target/open-socket.ts';
 import {
   awaitReplica,
   deleteMatching,
@@ -16,9 +25,6 @@ import {
   request,
   wordsOf,
 } from './redis/operations.ts';
-import { RespClient } from '../src/harness/target/resp-client.ts';
-import type { Address } from '../src/harness/cluster/testbed/network.ts';
-import type { Client, NodeInfo, NodePlace, Program, Target } from '../src/harness/target.ts';
 
 const promises = ['linearizable'];
 const caveat =
@@ -224,5 +230,5 @@ async function withClient<T>(
   use: (client: RespClient) => Promise<T>,
 ): Promise<T> {
   const client = await RespClient.open({ host, port }, signal);
-  return closedIfLate(client, signal, () => use(client)).finally(() => client.close());
+  return closeOnFailure(client, signal, () => use(client)).finally(() => client.close());
 }

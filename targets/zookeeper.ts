@@ -1,13 +1,20 @@
 /** The target for ZooKeeper 3.6 and later. Each run has one parent znode, and each register is a child of it. */
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
-import type { Mode } from '../src/base/mode.ts';
-import { Definite, type Op, type Value } from '../src/base/operation.ts';
+import {
+  closeOnFailure,
+  Definite,
+  type Mode,
+  type NodeInfo,
+  type NodePlace,
+  type Op,
+  type Program,
+  type Target,
+  type Value,
+} from '../src/harness/target-api.ts';
 import { keyPrefix } from './shared/key-prefix.ts';
-import { closedIfLate } from '../src/harness/target/open-socket.ts';
 import { onAnyNode } from './shared/run-namespace.ts';
 import { on, ZooKeeper } from './zookeeper/client.ts';
-import type { NodeInfo, NodePlace, Program, Target } from '../src/harness/target.ts';
 
 /** ZooKeeper promises sequential consistency, which Elle calls strong session serializability. */
 const SEQUENTIAL = ['session-guarantees', 'strong-session-serializable'];
@@ -80,7 +87,7 @@ function zookeeper(mode: string): Target {
       const zk = await ZooKeeper.open(node, signal);
       const registers = new Registers(zk, node);
       // ZooKeeper's guarantees hold within a session. This write extends them across a client's reconnections.
-      await closedIfLate(zk, signal, () => registers.writeParent());
+      await closeOnFailure(zk, signal, () => registers.writeParent());
       return {
         invoke: (op) => registers.invoke(op, mode),
         close: async () => zk.close(),
@@ -146,7 +153,7 @@ async function withSession<T>(
   use: (registers: Registers) => Promise<T>,
 ): Promise<T> {
   const zk = await ZooKeeper.open(node, signal);
-  return closedIfLate(zk, signal, () => use(new Registers(zk, node))).finally(() => zk.close());
+  return closeOnFailure(zk, signal, () => use(new Registers(zk, node))).finally(() => zk.close());
 }
 
 /** The registers of one run, accessed through one session. */

@@ -150,7 +150,7 @@ describe.each(kinds)('hermes cluster, members, %s', (kind) => {
     expect(joined).toMatchObject({ node: 'n4', keys: 1, members: ['n1', 'n2', 'n3', 'n4'] });
     expect(await ask(joined.address, 'GET', 'k')).toBe('v');
     expect(await run(kind, 'leave', 'n4')).toMatch(
-      /^✔ n4 has left: view \d+ {n1 n2 n3} .*\n.*has ended/,
+      /^✔ n4 has left: view \d+ {n1 n2 n3} .*\n.*has stopped/,
     );
     expect(await states(kind)).toEqual(['n1 serving', 'n2 serving', 'n3 serving', 'n4 left']);
     expect(await run(kind, 'join', '--node', 'n4')).toMatch(/^✔ n4 has joined: .*n4}   1 key /);

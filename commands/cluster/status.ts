@@ -4,7 +4,7 @@ import { Flags } from '../../src/cli/oclif.ts';
 export default class ClusterStatusCommand extends HermesCommand {
   static override summary = 'show the nodes and active faults of running clusters';
   static override description =
-    'Shows the current membership (the view) and the leader and, for each node, its state, remaining lease, key counts and state transfer progress. With --watch, refreshes every second until Ctrl-C.';
+    'Shows the members, the epoch (which increases with each membership change), the leader and the voters. For each node, it shows the state, the remaining read lease, the number of keys and how many of them have an update in flight. With --watch, refreshes every second until Ctrl-C.';
   static override examples = [
     '<%= config.bin %> cluster status',
     '<%= config.bin %> cluster status --watch',

@@ -1,7 +1,6 @@
 /** Requests to etcd's JSON gateway, and the classification of their errors. */
 import { isIPv6 } from 'node:net';
-import { Definite, Unavailable, type Value } from '../../src/base/operation.ts';
-import type { NodeInfo } from '../../src/harness/target.ts';
+import { Definite, type NodeInfo, Unavailable, type Value } from '../../src/harness/target-api.ts';
 import { keyPrefix } from '../shared/key-prefix.ts';
 
 /** The fields of etcd's responses that the target uses. */

@@ -1,7 +1,5 @@
 /** Locks on etcd: a lock is a key that is attached to the lease of its owner. */
-import { Definite, type Op } from '../../src/base/operation.ts';
-import { within } from '../../src/base/within.ts';
-import type { NodeInfo } from '../../src/harness/target.ts';
+import { Definite, type NodeInfo, type Op } from '../../src/harness/target-api.ts';
 import { call, encoded, keyName, LEASE_NOT_FOUND } from './client.ts';
 
 /** The lease TTL in seconds, which is the minimum under etcd's default election timeout. */
@@ -53,7 +51,7 @@ export class LeaseLocks {
 
   async #grant(signal: AbortSignal): Promise<string> {
     const { ID = '' } = await call(this.#node, 'lease/grant', { TTL: LEASE_S }, signal);
-    within(granted, this.#node.run, () => []).push(ID);
+    granted.set(this.#node.run, [...(granted.get(this.#node.run) ?? []), ID]);
     const renew = (): void =>
       void call(this.#node, 'lease/keepalive', { ID }, AbortSignal.timeout(1_000)).catch(() => {});
     this.#keepalive = setInterval(renew, (LEASE_S * 1_000) / 4);

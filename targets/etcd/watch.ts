@@ -1,6 +1,5 @@
 /** An etcd watch on all keys of a run. One stream serves consecutive `watch` operations. */
-import { Definite, Unavailable, type Value } from '../../src/base/operation.ts';
-import type { NodeInfo } from '../../src/harness/target.ts';
+import { Definite, type NodeInfo, Unavailable, type Value } from '../../src/harness/target-api.ts';
 import { post, runRange } from './client.ts';
 
 /** How long an operation waits for the first change, and then for further ones. */

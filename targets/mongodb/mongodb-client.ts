@@ -2,9 +2,8 @@
  * A minimal MongoDB client: one connection to one server, with one command at a time and no retries. The official
  * driver would discover the primary itself and resend some commands. See OP_MSG in "MongoDB Wire Protocol".
  */
-import type { Address } from '../../src/harness/cluster/testbed/network.ts';
 import { type Bson, decodeBson, type Document, encodeBson, Opaque, uuid } from './bson.ts';
-import { MessageClient } from '../shared/message-client.ts';
+import { type Address, MessageClient } from '../shared/message-client.ts';
 
 const OP_MSG = 2013;
 /** The size of the message header (length, request id, response id and opcode), the flags and the section kind. */

@@ -5,7 +5,7 @@ import {
   type Outcome,
   Unavailable,
   type Value,
-} from '../../src/base/operation.ts';
+} from '../../src/harness/target-api.ts';
 import type { Document } from './bson.ts';
 import { type MongoClient, MongoError } from './mongodb-client.ts';
 

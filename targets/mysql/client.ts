@@ -2,8 +2,7 @@
  * A minimal MySQL and MariaDB client: one unauthenticated session (`--skip-grant-tables`) with text queries. See
  * "Client/Server Protocol" in MariaDB's documentation.
  */
-import type { Address } from '../../src/harness/cluster/testbed/network.ts';
-import { MessageClient } from '../shared/message-client.ts';
+import { type Address, MessageClient } from '../shared/message-client.ts';
 import { SqlError, type SqlAnswer, type SqlSession } from '../sql/operations.ts';
 
 /** The capability flags PROTOCOL_41, TRANSACTIONS and SECURE_CONNECTION. */

@@ -1,9 +1,12 @@
 /** The database of a run in MariaDB or Galera: its setup and teardown, and the clients that use it. */
-import type { Value } from '../../src/base/operation.ts';
-import type { Client, NodeInfo } from '../../src/harness/target.ts';
+import {
+  type Client,
+  closeOnFailure,
+  type NodeInfo,
+  type Value,
+} from '../../src/harness/target-api.ts';
 import { withConnection } from '../shared/message-client.ts';
 import { MysqlClient } from './client.ts';
-import { closedIfLate } from '../../src/harness/target/open-socket.ts';
 import { isExternal, onAnyNode, runNamespace } from '../shared/run-namespace.ts';
 import { invokeSql, selectKey, SQL_COLUMNS, SQL_TABLE, type SqlKeys } from '../sql/operations.ts';
 
@@ -80,7 +83,7 @@ async function openSession(
   signal: AbortSignal,
 ): Promise<MysqlClient> {
   const client = await MysqlClient.open(node, signal);
-  return closedIfLate(client, signal, async () => {
+  return closeOnFailure(client, signal, async () => {
     for (const setting of settings) await client.query(`SET SESSION ${setting}`);
     // A Galera node outside the primary component rejects this, so no operation is sent to it.
     await client.query(`USE ${databaseName(node)}`);

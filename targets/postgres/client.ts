@@ -2,8 +2,7 @@
  * A minimal PostgreSQL client: one session with trust authentication and simple queries. See "Frontend/Backend
  * Protocol" in PostgreSQL's documentation.
  */
-import type { Address } from '../../src/harness/cluster/testbed/network.ts';
-import { MessageClient } from '../shared/message-client.ts';
+import { type Address, MessageClient } from '../shared/message-client.ts';
 import { SqlError, type SqlAnswer, type SqlSession } from '../sql/operations.ts';
 
 const VERSION = 196_608; // This is protocol version 3.0.

@@ -1,14 +1,13 @@
 /** The operations of the workloads as Redis commands, and the classification of error replies. */
-import { utf8Text } from '../../src/base/encodings.ts';
 import {
   Definite,
   type Op,
   type Outcome,
+  type RespClient,
+  type RespReply,
   Unavailable,
   type Value,
-} from '../../src/base/operation.ts';
-import type { Reply } from '../../src/harness/wire/resp.ts';
-import type { RespClient } from '../../src/harness/target/resp-client.ts';
+} from '../../src/harness/target-api.ts';
 
 /** `processCommand` in Redis' `server.c` returns these errors in place of executing the command. */
 const UNAVAILABLE: ReadonlySet<string> = new Set([
@@ -87,11 +86,11 @@ export async function deleteMatching(client: RespClient, pattern: string): Promi
 }
 
 /** Sends a command. Rejects if the reply is an error, with `Definite` if the command certainly had no effect. */
-export async function request(client: RespClient, words: readonly string[]): Promise<Reply> {
+export async function request(client: RespClient, words: readonly string[]): Promise<RespReply> {
   return checked(client, await client.request(words));
 }
 
-function checked(client: RespClient, reply: Reply): Reply {
+function checked(client: RespClient, reply: RespReply): RespReply {
   if (reply.type !== 'error') return reply;
   // Closing discards an open transaction and makes the client look up the primary again.
   client.close();
@@ -101,13 +100,13 @@ function checked(client: RespClient, reply: Reply): Reply {
 }
 
 /** Flattens a reply into its strings and integers. */
-export function wordsOf(reply: Reply): readonly string[] {
+export function wordsOf(reply: RespReply): readonly string[] {
   if (reply.type === 'array') return reply.items.flatMap(wordsOf);
   if (reply.type === 'integer') return [String(reply.value)];
-  return reply.type === 'bulk' ? [utf8Text(reply.value)] : [];
+  return reply.type === 'bulk' ? [Buffer.from(reply.value).toString()] : [];
 }
 
-function decode(reply: Reply): Value {
+function decode(reply: RespReply): Value {
   if (reply.type === 'array') return reply.items.map(decode);
   const [text] = wordsOf(reply);
   return text === undefined ? null : (JSON.parse(text) as Value);

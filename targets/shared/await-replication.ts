@@ -1,8 +1,7 @@
 /** A replication barrier for modes whose reads may be stale. */
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Op } from '../../src/base/operation.ts';
-import type { NodeInfo, Target } from '../../src/harness/target.ts';
+import type { NodeInfo, Op, Target } from '../../src/harness/target-api.ts';
 import { withConnection } from './message-client.ts';
 
 /** Workloads never use negative keys. */

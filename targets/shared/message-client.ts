@@ -3,9 +3,12 @@
  * reconnects.
  */
 import type { Socket } from 'node:net';
-import { Unavailable } from '../../src/base/operation.ts';
-import type { Address } from '../../src/harness/cluster/testbed/network.ts';
-import { closedIfLate, openSocket } from '../../src/harness/target/open-socket.ts';
+import { closeOnFailure, openSocket, Unavailable } from '../../src/harness/target-api.ts';
+
+export interface Address {
+  readonly host: string;
+  readonly port: number;
+}
 
 /** Returns the length of the first message including its header, or undefined if the header is incomplete. */
 export type LengthOf = (bytes: Buffer) => number | undefined;
@@ -45,7 +48,7 @@ export class MessageClient {
   ): Promise<T> {
     const tooLate = (): Error => new Unavailable('timed out while connecting');
     const messages = new MessageClient(await openSocket(address, signal, tooLate), lengthOf);
-    return closedIfLate(messages, signal, () => greet(messages));
+    return closeOnFailure(messages, signal, () => greet(messages));
   }
 
   send(bytes: Uint8Array): void {
@@ -92,7 +95,7 @@ export async function withConnection<C extends { close(): unknown }, T>(
   use: (connection: C) => Promise<T>,
 ): Promise<T> {
   const connection = await opening;
-  const result = await closedIfLate(connection, signal, () => use(connection));
+  const result = await closeOnFailure(connection, signal, () => use(connection));
   await connection.close();
   return result;
 }

@@ -1,6 +1,6 @@
 /** Keeps the data of a run apart from everything else in a database that hermes did not start (`--address`). */
 import { randomBytes } from 'node:crypto';
-import type { NodeInfo } from '../../src/harness/target.ts';
+import type { NodeInfo } from '../../src/harness/target-api.ts';
 
 /** A run's name alone could repeat on another machine, and teardown would then drop that run's data. */
 const SUFFIX = randomBytes(6).toString('hex');

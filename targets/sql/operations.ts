@@ -8,7 +8,7 @@ import {
   type Outcome,
   Unavailable,
   type Value,
-} from '../../src/base/operation.ts';
+} from '../../src/harness/target-api.ts';
 
 /** An error response from the server, as opposed to a lost connection. */
 export class SqlError extends Error {

@@ -1,7 +1,6 @@
 /** A minimal ZooKeeper client: one session with one server, and one request at a time. */
-import { Definite, Unavailable } from '../../src/base/operation.ts';
-import type { Address } from '../../src/harness/cluster/testbed/network.ts';
-import { MessageClient } from '../shared/message-client.ts';
+import { Definite, Unavailable } from '../../src/harness/target-api.ts';
+import { type Address, MessageClient } from '../shared/message-client.ts';
 
 /** Errors of `KeeperException.Code` with which the server rejects a request without changing any znode. */
 const REJECTED = {

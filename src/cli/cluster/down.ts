@@ -1,6 +1,10 @@
 /** Implements `hermes cluster down`. */
 import { UserError } from '../../base/user-error.ts';
-import { sweepDead } from '../../harness/cluster/docker/sweep.ts';
+import { engineOf } from '../../harness/cluster/docker/engine.ts';
+import { LABEL } from '../../harness/cluster/docker/labels.ts';
+import { deadClusters } from '../../harness/cluster/docker/probe.ts';
+import { type Found, removeAll } from '../../harness/cluster/docker/remains.ts';
+import { findTool } from '../../harness/cluster/netns/tool.ts';
 import { stateRoot } from '../../harness/cluster/state/state-folder.ts';
 import {
   findHolder,
@@ -54,4 +58,22 @@ async function down(holder: HolderClient): Promise<Stopped> {
       'Check its progress with: hermes cluster status',
     );
   return inTime(WITHIN_MS, ended(), late);
+}
+
+/** Removes the Docker resources of matching clusters whose supervisor and watchdog were both killed. It never throws. */
+async function sweepDead(which: (cluster: Found) => boolean): Promise<Stopped[]> {
+  if (findTool('docker') === undefined) return [];
+  try {
+    const engine = await engineOf(undefined);
+    const dead = (await deadClusters(engine)).filter(which);
+    return await Promise.all(
+      dead.map(async ({ name, id }) => ({
+        name,
+        left: await removeAll(engine, `${LABEL.id}=${id}`),
+      })),
+    );
+  } catch {
+    // If the engine is unreachable, there is nothing to clean up.
+    return [];
+  }
 }

@@ -20,7 +20,7 @@ test('isolates a single group from all other nodes', () => {
 });
 
 test.each([
-  ['n1 / n9', 'there is no node n9'],
+  ['n1 / n9', 'unknown node n9'],
   ['n1 / n1', 'n1 is listed more than once'],
   ['n1 n1 / n2', 'n1 is listed more than once'],
   ['n1 /', 'a group has no nodes'],

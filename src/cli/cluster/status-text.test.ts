@@ -45,8 +45,8 @@ test('prints one row per node, omits empty columns and lists the active faults',
   expect(statusText(report(181_000, 1_602), report(180_000, 1_000))).toBe(
     [
       'cluster big · hermes · process · up 3 m',
-      '  node  state    address         epoch  keys    not valid  msgs/s  memory',
-      '  n1    serving  127.0.0.1:7101  4      10,000  I 2        1,204   61 MB',
+      '  node  state    address         epoch  keys    in flight  msgs/s  memory',
+      '  n1    serving  127.0.0.1:7101  4      10,000  2          1,204   61 MB',
       '  n2    paused   127.0.0.1:7102  –      –       –          –       –',
       '  faults',
       '    #7 pause one {n2}',
@@ -72,8 +72,8 @@ test('drops low-priority columns on a narrow terminal, and the epoch if it match
   const now = { ...report(181_000, 1_602), view: { epoch: 4, members: ['n1', 'n2'], copying: [] } };
   const titles = (width?: number): string | undefined =>
     statusText(now, report(180_000, 1_000), width).split('\n')[2];
-  expect(titles()).toBe('  node  state    address         keys    not valid  msgs/s  memory');
-  expect(titles(60)).toBe('  node  state    address         keys    not valid  msgs/s');
+  expect(titles()).toBe('  node  state    address         keys    in flight  msgs/s  memory');
+  expect(titles(60)).toBe('  node  state    address         keys    in flight  msgs/s');
   expect(titles(40)).toBe('  node  state    address         keys');
   expect(titles(10)).toBe('  node');
 });
@@ -95,7 +95,9 @@ test('shows the view, the voters, and nodes that are copying data, cannot vote o
       { ...n1, name: 'n4', state: 'joining', status: copying },
     ],
   }).split('\n');
-  expect(text[1]).toBe('  view 7 {n1 n2 | copying n4} · leader n1 · voters n1 n2 n3 (removed: n3)');
+  expect(text[1]).toBe(
+    '  members n1 n2 · joining n4 · epoch 7 · leader n1 · voters n1 n2 n3 (removed: n3)',
+  );
   expect(text.slice(-2)).toEqual([
     '  n4 is copying the data  ██████░░░░░░░░░░░░░░░░░░ 25 %  25,000 of 100,000 keys',
     '  n2 lost its disk and cannot vote; to repair it: hermes cluster reset n2 --name big',

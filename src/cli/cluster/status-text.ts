@@ -5,7 +5,7 @@ import type { NodeStatus } from '../../base/operation.ts';
 import { faultText } from '../../harness/nemesis/fault-text.ts';
 import { factsText } from '../../kv/protocols/status.ts';
 import type { ClusterReport, NodeReport } from './cluster-status.ts';
-import { transferText, viewText } from './view-text.ts';
+import { transferText, type View } from './view-text.ts';
 
 /**
  * Formats one cluster as a headline, a row per node and a list of active faults.
@@ -44,8 +44,20 @@ function membershipLines({ view, leader, founders, nodes, protocol }: ClusterRep
   // When membership is stored in a durable log, the members are the voters, so they are not listed twice.
   const isLogged = loadProtocol(protocol)?.survives.data === 'disk';
   const deciding = `voters ${founders.join(' ')}${gone.length === 0 ? '' : ` (removed: ${gone.join(' ')})`}`;
-  const words = [viewText(view), `leader ${leader ?? 'none'}`, ...(isLogged ? [] : [deciding])];
+  const words = [
+    ...describeMembers(view),
+    `leader ${leader ?? 'none'}`,
+    ...(isLogged ? [] : [deciding]),
+  ];
   return [`  ${words.join(' · ')}`];
+}
+
+function describeMembers({ epoch, members, copying }: View): string[] {
+  const list = (nodes: readonly string[]): string =>
+    nodes.toSorted((a, b) => a.localeCompare(b, 'en', { numeric: true })).join(' ');
+  const full = members.filter((node) => !copying.includes(node));
+  const joining = copying.length === 0 ? [] : [`joining ${list(copying)}`];
+  return [`members ${list(full)}`, ...joining, `epoch ${epoch}`];
 }
 
 /** Returns notes on node states that do not fit in a column. */
@@ -77,17 +89,17 @@ export function nameFlag(name: string): string {
 
 /** On a narrow terminal, the columns with the lowest priority are dropped first. */
 const COLUMNS = [
-  { key: 'node', title: 'node', matters: 9 },
-  { key: 'state', title: 'state', matters: 8 },
-  { key: 'host', title: 'host', matters: 7 },
-  { key: 'address', title: 'address', matters: 7 },
-  { key: 'epoch', title: 'epoch', matters: 6 },
-  { key: 'facts', title: 'protocol', matters: 6 },
-  { key: 'lease', title: 'lease', matters: 2 },
-  { key: 'keys', title: 'keys', matters: 5 },
-  { key: 'others', title: 'pending keys', matters: 4 },
-  { key: 'rate', title: 'msgs/s', matters: 3 },
-  { key: 'memory', title: 'memory', matters: 1 },
+  { key: 'node', title: 'node', priority: 9 },
+  { key: 'state', title: 'state', priority: 8 },
+  { key: 'host', title: 'host', priority: 7 },
+  { key: 'address', title: 'address', priority: 7 },
+  { key: 'epoch', title: 'epoch', priority: 6 },
+  { key: 'facts', title: 'protocol', priority: 6 },
+  { key: 'lease', title: 'lease left', priority: 2 },
+  { key: 'keys', title: 'keys', priority: 5 },
+  { key: 'inFlight', title: 'in flight', priority: 4 },
+  { key: 'rate', title: 'msgs/s', priority: 3 },
+  { key: 'memory', title: 'memory', priority: 1 },
 ] as const;
 
 type Column = (typeof COLUMNS)[number];
@@ -116,20 +128,18 @@ function row(node: NodeReport, rate: number | undefined): Row {
     ...(status.facts !== undefined && { facts: factsText(status) }),
     ...(status.epoch > 0 &&
       status.leaseLeftUs !== null && { lease: `${Math.round(status.leaseLeftUs / 1000)} ms` }),
-    ...(present !== undefined && { keys: count(present), others: otherStates(status) }),
+    ...(present !== undefined && { keys: count(present), inFlight: count(countInFlight(status)) }),
     ...(rate !== undefined && { rate: count(Math.round(rate)) }),
     ...(memory !== undefined && { memory: `${Math.round(memory / 1e6)} MB` }),
   };
 }
 
-/** Counts the keys that are not in the valid state, by state. */
-function otherStates(status: NodeStatus): string {
-  const words = Object.entries(status.keys).filter(
-    ([state, keys]) => !['V', 'all', 'present'].includes(state) && keys > 0,
+/** Counts the keys with an update in flight, which are those in any protocol state but valid (`V`). */
+function countInFlight({ keys }: NodeStatus): number {
+  const pending = Object.entries(keys).filter(
+    ([state]) => !['V', 'all', 'present'].includes(state),
   );
-  return words.length === 0
-    ? '–'
-    : words.map(([state, keys]) => `${state} ${count(keys)}`).join(', ');
+  return pending.reduce((sum, [, each]) => sum + each, 0);
 }
 
 /** Returns the protocol messages sent and received per second between two samples. */
@@ -154,10 +164,10 @@ function table(rows: readonly Row[], columns: readonly Column[], width: number):
   const widths = columns.map((_, i) => Math.max(...words.map((line) => line[i]?.length ?? 0)));
   const all = widths.reduce((sum, each) => sum + 2 + each, 0);
   if (all > width && columns.length > 1) {
-    const least = Math.min(...columns.map(({ matters }) => matters));
+    const least = Math.min(...columns.map(({ priority }) => priority));
     return table(
       rows,
-      columns.filter(({ matters }) => matters !== least),
+      columns.filter(({ priority }) => priority !== least),
       width,
     );
   }

@@ -1,5 +1,5 @@
 /** Shows set-up progress on stderr. */
-import { DefaultRenderer, Listr, ListrLogger, ProcessOutput } from 'listr2';
+import { DefaultRenderer, Listr, ListrLogger, type ListrTask, ProcessOutput } from 'listr2';
 
 /** Called when a step begins, and again whenever its detail changes. */
 export type OnPhase = (phase: string, detail?: string) => void;
@@ -7,22 +7,25 @@ export type OnPhase = (phase: string, detail?: string) => void;
 /** Without a terminal, this is the minimum interval between two updates of a step's detail. */
 const DETAIL_MS = 2_000;
 
-/** Runs `work` and displays each step that it reports. */
+/** A step that has begun. It is complete when `next` resolves, with the following step if there is one. */
+interface Step {
+  readonly phase: string;
+  readonly next: PromiseWithResolvers<Step | undefined>;
+  title: string;
+  onTitle?: (title: string) => void;
+}
+
+/** Runs `work` and displays each step that it reports. On a terminal, the task list disappears at the end. */
 export async function showSteps<T>(
   title: string,
   work: (onPhase: OnPhase) => Promise<T>,
 ): Promise<T> {
-  if (!process.stderr.isTTY || process.env['TERM'] === 'dumb') return work(plainSteps(title));
   const { stderr } = process;
-  const list = new Listr<{ result?: T }, typeof DefaultRenderer>(
-    {
-      title,
-      task: async (context, task) => {
-        context.result = await work((phase, detail = '') => {
-          task.title = lineOf(title, phase, detail);
-        });
-      },
-    },
+  if (!stderr.isTTY || process.env['TERM'] === 'dumb') return work(plainSteps(title));
+  let step: Step = { phase: '', title: '', next: Promise.withResolvers() };
+  const steps = followSteps(step);
+  const list = new Listr(
+    { title, task: (_, task) => task.newListr(steps) },
     {
       renderer: DefaultRenderer,
       registerSignalListeners: false,
@@ -32,7 +35,42 @@ export async function showSteps<T>(
       },
     },
   );
-  return (await list.run({})).result as T;
+  const rendered = list.run();
+  try {
+    return await work((phase, detail = '') => {
+      if (phase !== step.phase) {
+        const previous = step;
+        step = { phase, title: phase, next: Promise.withResolvers() };
+        previous.next.resolve(step);
+      }
+      step.title = detail === '' ? phase : `${phase}  ${detail}`;
+      step.onTitle?.(step.title);
+    });
+  } finally {
+    step.next.resolve(undefined);
+    await rendered;
+  }
+}
+
+/**
+ * Returns a task that expands into the steps after `previous`. The steps are not known in advance and a running list
+ * cannot grow, so each step is followed by an untitled task, whose subtasks listr2 draws at the same level.
+ */
+function followSteps(previous: Step): ListrTask {
+  return {
+    async task(_, parent) {
+      const step = await previous.next.promise;
+      if (step === undefined) return undefined;
+      const current: ListrTask = {
+        title: step.title,
+        async task(_context, task) {
+          step.onTitle = (title) => (task.title = title);
+          await step.next.promise;
+        },
+      };
+      return parent.newListr([current, followSteps(step)]);
+    },
+  };
 }
 
 /** Prints a line for each step, and periodic updates of its detail. */

@@ -43,7 +43,7 @@ test('reports the quorum and how many voters may fail after some are removed', (
   ]);
   const five = ['n1', 'n2', 'n3', 'n4', 'n5'];
   expect(acceptorsText(five, ['n2'])).toContain(
-    '4 of 5 are left (n1 n3 n4 n5): 1 of them may be down',
+    '4 of 5 voters remain (n1 n3 n4 n5): 1 of them may be down',
   );
   expect(acceptorsText(five, ['n2', 'n3'])).toContain('all of them must be up');
 });

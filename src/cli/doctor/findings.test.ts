@@ -187,7 +187,10 @@ describe('containers', () => {
     probe.docker = { ...none, engine: '99.1', dead, oldImages: ['hermes:1', 'hermes:2'] };
     expect((await examineContainers()).slice(1)).toMatchObject([
       { name: 'left-c1', works: false, mend: 'hermes cluster down --name mine' },
-      { says: '2 images from older versions', mend: expect.stringContaining('hermes:1 hermes:2') },
+      {
+        says: '2 images from older versions of hermes',
+        mend: expect.stringContaining('hermes:1 hermes:2'),
+      },
     ]);
   });
 });

@@ -1,7 +1,8 @@
 /** Checks for optional programs. */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { findTool, tool } from '../../harness/cluster/netns/tool.ts';
+import { findTool } from '../../harness/cluster/netns/tool.ts';
+import { readOutput } from '../../harness/cluster/run-program.ts';
 import { fails, works, type Finding } from './finding.ts';
 
 export async function examinePrograms(): Promise<Finding[]> {
@@ -14,7 +15,7 @@ async function redisCli(): Promise<Finding> {
   if (findTool('redis-cli') === undefined)
     return fails('programs', 'redis-cli', 'not installed', mend);
   try {
-    return works('programs', 'redis-cli', (await tool(['redis-cli', '--version'])).trim());
+    return works('programs', 'redis-cli', (await readOutput(['redis-cli', '--version'])).trim());
   } catch (error) {
     return fails('programs', 'redis-cli', (error as Error).message, mend);
   }

@@ -32,7 +32,7 @@ export type Ability = Pick<
   'runtime' | 'capabilities' | 'privilege' | 'iptables' | 'docker' | 'hosts'
 >;
 
-const WHERE = { process: 'on loopback', netns: 'namespaces', docker: 'containers' } as const;
+const WHERE = { process: 'on loopback', netns: 'in namespaces', docker: 'in containers' } as const;
 
 /** Matches how Node and the built-in replica report that a port is in use. */
 const PORT_TAKEN = /EADDRINUSE|port \d+ on \S+ is taken/;
@@ -120,7 +120,9 @@ async function open(
 ): Promise<ClusterSystem> {
   const count = options.nodes.length;
   const where = config.hosts?.map(({ name }) => name).join(', ');
-  onPhase(`network, ${count} ${where === undefined ? WHERE[config.runtime] : `on ${where}`}`);
+  onPhase(
+    `network for ${plural(count, 'node')} ${where === undefined ? WHERE[config.runtime] : `on ${where}`}`,
+  );
   const own = await startHolder(config);
   let system: ClusterSystem | undefined;
   const giveUp = aborted(signal);
@@ -152,7 +154,7 @@ async function open(
     await within(LIMIT.start, 'starting the nodes', stop, client.call('start', { programs: all }));
     await allReady(target, infos, stop);
     if (target.setup !== undefined) {
-      onPhase('set-up');
+      onPhase('set-up of the target');
       await Promise.race([setUp(target, infos), stop]);
     }
     if (options.detached) await system.keep();

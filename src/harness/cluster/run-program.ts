@@ -1,16 +1,16 @@
-/** Runs a program to completion without a shell. */
-import { spawn } from 'node:child_process';
-import { Readable, type Writable } from 'node:stream';
-import { pipeline } from 'node:stream/promises';
+/**
+ * Runs external commands such as `docker` and `ssh`. Code that is shipped to containers and remote hosts cannot import
+ * packages, so it uses `netns/tool.ts` instead.
+ */
+import { ToolFailed, toolEnv } from './netns/tool.ts';
 
 export interface RunOptions {
+  /** The complete environment. The default is that of this process. */
   readonly env?: NodeJS.ProcessEnv;
   /** The data for stdin, which is closed afterwards. */
   readonly input?: string | Uint8Array | AsyncIterable<Uint8Array> | undefined;
   /** The time after which the program is killed. There is no limit by default. */
   readonly timeoutMs?: number | undefined;
-  /** Open file descriptors that the program inherits as 3, 4 and so on. */
-  readonly descriptors?: readonly number[] | undefined;
   /** Kills the program when aborted. */
   readonly signal?: AbortSignal | undefined;
   /** Called with each chunk of stdout. */
@@ -18,52 +18,51 @@ export interface RunOptions {
 }
 
 /** The exit status and output of a program. */
-export interface Ended {
+export interface ProgramResult {
   readonly stdout: string;
   readonly stderr: string;
-  readonly code: number | null;
-  readonly signal: string | null;
-  /** The error, if the program could not be started or was aborted. */
-  readonly error?: Error;
+  /** Set if the program exited with 0. */
+  readonly succeeded: boolean;
+  /** A description of any other outcome, such as `exit 1`. */
+  readonly status: string;
+  /** Set if the program is not installed. */
+  readonly missing: boolean;
 }
 
-/** Runs a program and resolves with its result. It rejects only if the input cannot be read. */
+/** Runs a program without a shell. Failures are reported in the result. */
 export async function runProgram(
   [command = '', ...args]: readonly string[],
-  { env, input = '', timeoutMs, descriptors = [], signal, onOutput }: RunOptions,
-): Promise<Ended> {
-  const child = spawn(command, args, {
-    stdio: ['pipe', 'pipe', 'pipe', ...descriptors],
+  { env = process.env, input = '', timeoutMs = 0, signal, onOutput }: RunOptions = {},
+): Promise<ProgramResult> {
+  const { execa } = await import('./execa.ts');
+  const isStream = typeof input !== 'string' && !(input instanceof Uint8Array);
+  const child = execa(command, args, {
+    ...(isStream ? { stdin: input } : { input }),
+    ...(signal !== undefined && { cancelSignal: signal }),
     env,
+    extendEnv: false,
     timeout: timeoutMs,
     killSignal: 'SIGKILL',
-    signal,
+    reject: false,
+    stripFinalNewline: false,
+    // execa would otherwise install signal handlers, and a cluster must keep running commands while it shuts down.
+    cleanup: false,
   });
-  let [stdout, stderr] = ['', ''];
-  child.stdout?.setEncoding('utf8').on('data', (text: string) => {
-    stdout += text;
-    onOutput?.(text);
-  });
-  child.stderr?.setEncoding('utf8').on('data', (text: string) => (stderr += text));
-  const ended = new Promise<Ended>((resolve) => {
-    child.on('error', (error) => resolve({ stdout, stderr, code: null, signal: null, error }));
-    child.on('close', (code, by) => resolve({ stdout, stderr, code, signal: by }));
-  });
-  // If no file descriptor is free, there is no stdin, and `exited` reports the error.
-  const stdin = child.stdin as Writable | undefined;
-  const [how] = await Promise.all([ended, stdin && feed(stdin, input)]);
-  return how;
+  if (onOutput !== undefined) child.stdout.on('data', (chunk: Buffer) => onOutput(String(chunk)));
+  const result = await child;
+  // There is no output if the program could not be spawned.
+  const { stdout = '', stderr = '', exitCode } = result as Partial<typeof result>;
+  let status = result.originalMessage || `exit ${exitCode}`;
+  if (result.timedOut) status = `no response within ${timeoutMs / 1000} s`;
+  else if (result.signal !== undefined) status = `killed by ${result.signal}`;
+  else if (exitCode !== undefined && exitCode !== 0) status = `exit ${exitCode}`;
+  const missing = exitCode === undefined && result.code === 'ENOENT';
+  return { stdout, stderr, succeeded: !result.failed, status, missing };
 }
 
-/** These errors mean that the program exited without reading its input. Its exit code explains why. */
-const UNREAD = ['EPIPE', 'ECONNRESET', 'ERR_STREAM_PREMATURE_CLOSE'];
-
-async function feed(stdin: Writable, input: NonNullable<RunOptions['input']>): Promise<void> {
-  stdin.on('error', () => {});
-  if (typeof input === 'string' || input instanceof Uint8Array) return void stdin.end(input);
-  await pipeline(Readable.from(input, { objectMode: false }), stdin).catch(
-    (error: NodeJS.ErrnoException) => {
-      if (!UNREAD.includes(error.code ?? '')) throw error;
-    },
-  );
+/** Runs a system tool and returns its stdout. Throws `ToolError` unless it exits with 0. */
+export async function readOutput(argv: readonly string[], timeoutMs = 10_000): Promise<string> {
+  const result = await runProgram(argv, { env: toolEnv(), timeoutMs });
+  if (!result.succeeded) throw new ToolFailed(argv, result.status, result.stderr);
+  return result.stdout;
 }

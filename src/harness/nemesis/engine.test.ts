@@ -198,7 +198,9 @@ test('keeps a fault active if healing fails, and allows a retry', () => {
   for (let tries = 0; tries < 2; tries++) {
     const report = undo(5);
     expect(report).toMatchObject({ id: 5, left: true, bitten: false });
-    expect(report.error).toBe('it is still on: n2: iptables: resource temporarily unavailable');
+    expect(report.error).toBe(
+      'the fault is still active: n2: iptables: resource temporarily unavailable',
+    );
   }
   expect(inject(cut)).toMatchObject({ error: 'fault 5 is already active' });
   const last = undo(5);

@@ -211,7 +211,8 @@ describe('a requested kind', () => {
       without += skipped.length;
       expect(keepsPromises(faults, names(3)), `seed ${seed}`).toBeUndefined();
       expect(scheduleEndNs(faults)).toBeLessThanOrEqual(10e9);
-      for (const { reason } of skipped) expect(reason).toMatch(/no moment in 10 s.*--time-limit/);
+      for (const { reason } of skipped)
+        expect(reason).toMatch(/could not be scheduled in 10 s.*--time-limit/);
     }
     expect(without).toBeLessThan(20);
     expect(without).toBeGreaterThan(0);

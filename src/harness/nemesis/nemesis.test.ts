@@ -40,7 +40,7 @@ describe('the grammar of --nemesis', () => {
     ['partitions', /Unknown fault "partitions".*/],
     ['partition:moon', /no shape "moon"/],
     ['partition:[one,', /bracket/],
-    ['none,pause', /stands alone/],
+    ['none,pause', /cannot be combined/],
     ['partition:halves:one', /Unknown fault/],
   ])('rejects %s', (words, message) => {
     expect(() => parseNemesis([words])).toThrow(message);

@@ -62,7 +62,7 @@ describe('constraint violations', () => {
 
   test('include killing all nodes at once, or in turn before any has recovered', () => {
     expect(keepsPromises([fault({ kind: 'kill', shape: 'all', nodes: three })], three)).toMatch(
-      /kill:all of n1 n2 n3 at 1.0 s may take the memory of the last full member/,
+      /kill:all of n1 n2 n3 at 1.0 s may kill the last full member/,
     );
     expect(keepsPromises([kill('n1'), kill('n2', 2), kill('n3', 4)], three)).toMatch(
       /kill:one of n3/,
@@ -98,12 +98,12 @@ describe('constraint violations', () => {
   test('include clock errors beyond the lease tolerance, but not wall clock skew', () => {
     const clock = (shape: string, params: Fault['params']): string | undefined =>
       keepsPromises([fault({ kind: 'clock', shape, nodes: ['n1'], params })], three);
-    expect(clock('drift', { ratePpm: -5000 })).toMatch(/drift by -5000 ppm/);
+    expect(clock('drift', { ratePpm: -5000 })).toMatch(/drifts a clock by -5000 ppm/);
     expect(clock('bump', { offsetMs: 500 })).toMatch(/by 500 ms at once/);
     expect(clock('skew', { offsetMs: 500 })).toBeUndefined();
   });
 
   test('include a fault that never ends', () => {
-    expect(keepsPromises([{ ...kill('n1'), forNs: Infinity }], three)).toMatch(/never undone/);
+    expect(keepsPromises([{ ...kill('n1'), forNs: Infinity }], three)).toMatch(/never healed/);
   });
 });

@@ -34,7 +34,7 @@ export function openSocket(
  * Runs `use`, such as a handshake, and returns its result. Closes the connection if `use` fails or `signal` aborts
  * first. The signal has no effect afterwards.
  */
-export async function closedIfLate<T>(
+export async function closeOnFailure<T>(
   connection: { close(): void },
   signal: AbortSignal,
   use: () => Promise<T>,

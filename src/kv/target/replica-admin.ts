@@ -8,7 +8,7 @@ import type { NodeStatus } from '../../base/operation.ts';
 import type { NodeInfo } from '../../harness/target.ts';
 import { WrongNode } from '../../harness/wrong-node.ts';
 import type { Reply } from '../../harness/wire/resp.ts';
-import { closedIfLate } from '../../harness/target/open-socket.ts';
+import { closeOnFailure } from '../../harness/target/open-socket.ts';
 import { RespClient } from '../../harness/target/resp-client.ts';
 import { Refused } from '../../harness/target/refused.ts';
 
@@ -18,7 +18,7 @@ import { Refused } from '../../harness/target/refused.ts';
  */
 export async function connectTo(node: NodeInfo, signal: AbortSignal): Promise<RespClient> {
   const client = await RespClient.open(addressOf(node), signal);
-  return closedIfLate(client, signal, async () => {
+  return closeOnFailure(client, signal, async () => {
     if (signal.aborted) throw new Error('nobody answered in time');
     if (node.cluster === undefined) return client;
     const known = verify(client, node);
@@ -69,7 +69,7 @@ export async function command(
   signal: AbortSignal,
 ): Promise<string> {
   const client = await connectTo(node, signal);
-  const reply = await closedIfLate(client, signal, () => client.request(words));
+  const reply = await closeOnFailure(client, signal, () => client.request(words));
   client.close();
   return textOf(reply);
 }

@@ -4,7 +4,7 @@
  * loopback.
  */
 import type { Socket } from 'node:net';
-import { tool } from '../netns/tool.ts';
+import { readOutput } from '../run-program.ts';
 import { forward } from '../proxy/forward.ts';
 import type { Address } from '../testbed/network.ts';
 
@@ -21,7 +21,7 @@ export interface ClientRoute {
  */
 export async function directRoute(id: string, gateway: string): Promise<ClientRoute | undefined> {
   const show = ['ip', '-4', '-o', 'addr', 'show', 'dev', `br-${id.slice(0, 12)}`];
-  const addresses = await tool(show).catch(() => '');
+  const addresses = await readOutput(show).catch(() => '');
   if (!addresses.includes(` ${gateway}/`)) return undefined;
   return {
     // Binding to the bridge's address fails once the bridge is gone, so no traffic leaks through the default route.

@@ -6,6 +6,8 @@ import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 import { basename } from 'node:path';
 import type { NodeName } from '../../../base/operation.ts';
+import { remote, type Rpc } from '../control/rpc.ts';
+import type { Links } from '../testbed/links.ts';
 import type { TestbedConfig } from '../testbed/testbed.ts';
 import { LocalTestbed } from '../testbed/local-testbed.ts';
 import type { OnGroup } from '../testbed/spawn-group.ts';
@@ -14,7 +16,6 @@ import { DockerNetwork } from './docker-network.ts';
 import { DockerNode } from './docker-node.ts';
 import { Engine } from './engine.ts';
 import { EngineGuard } from './engine-guard.ts';
-import { hubLinks } from './hub-links.ts';
 import { LABEL } from './labels.ts';
 
 export function makeDockerTestbed(
@@ -54,4 +55,22 @@ export function makeDockerTestbed(
     },
   );
   return testbed;
+}
+
+/** Controls the link proxies in the hub. `hub` returns the connection to it, once it has started. */
+function hubLinks(hub: () => Rpc): Links {
+  const inHub = remote<Links>(hub);
+  return {
+    listen: inHub('listen'),
+    apply: inHub('apply'),
+    undo: inHub('undo'),
+    disconnect: inHub('disconnect'),
+    // This fails only if the hub has exited, in which case there is nothing to forget.
+    forget: (node) =>
+      void hub()
+        .call('forget', [node])
+        .catch(() => {}),
+    // The hub stops with its container.
+    close: () => {},
+  };
 }

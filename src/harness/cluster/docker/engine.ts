@@ -6,10 +6,9 @@ import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { UserError } from '../../../base/user-error.ts';
-import { findTool, toolPath } from '../netns/tool.ts';
+import { findTool, toolEnv } from '../netns/tool.ts';
 import { engineTrouble } from './engine-trouble.ts';
-import { refusePodman, refusePodmanEngine } from './podman.ts';
-import { type RunOptions, runProgram } from '../run-program.ts';
+import { readOutput, type RunOptions, runProgram } from '../run-program.ts';
 import { Turns } from '../turns.ts';
 
 /** Identifies an engine. It can be serialized as JSON. */
@@ -43,7 +42,7 @@ export function stderrOf(error: unknown): string {
 }
 
 /** The options of a `docker` command. The default timeout is 20 s. */
-export type EngineCall = Omit<RunOptions, 'descriptors'>;
+export type EngineCall = RunOptions;
 
 const TIMEOUT_MS = 20_000;
 const DEFAULT_SOCKET = 'unix:///var/run/docker.sock';
@@ -69,11 +68,9 @@ export class Engine {
   async call(args: readonly string[], call: EngineCall = {}): Promise<string> {
     const timeoutMs = call.timeoutMs ?? TIMEOUT_MS;
     const env = { ...clientEnv(), ...call.env };
-    const ended = await runProgram(this.argv(args), { ...call, timeoutMs, env });
-    const { stdout, stderr, code, signal, error } = ended;
-    if (code === 0) return stdout;
-    const how = signal === null ? `exit ${code}` : `no response within ${timeoutMs / 1000} s`;
-    throw new EngineFailed(args, error?.message ?? how, stderr);
+    const result = await runProgram(this.argv(args), { ...call, timeoutMs, env });
+    if (!result.succeeded) throw new EngineFailed(args, result.status, result.stderr);
+    return result.stdout;
   }
 
   /**
@@ -104,7 +101,7 @@ export async function engineVersion(engine: Engine, timeoutMs?: number): Promise
 }
 
 export function clientEnv(): NodeJS.ProcessEnv {
-  return { ...process.env, PATH: toolPath(), LC_ALL: 'C', DOCKER_CLI_HINTS: 'false' };
+  return { ...toolEnv(), DOCKER_CLI_HINTS: 'false' };
 }
 
 /**
@@ -143,4 +140,30 @@ function currentContext(): string | undefined {
   } catch {
     return undefined;
   }
+}
+
+/**
+ * Throws a `UserError` if the `docker` command is Podman. Podman accepts most of the same commands, but differs in ways
+ * that matter here, such as committing a container and the errors for missing objects.
+ */
+async function refusePodman(): Promise<void> {
+  const said = await readOutput(['docker', '--version']).catch(() => '');
+  if (/podman/i.test(said))
+    throw refusal('the "docker" command on this machine is Podman, which is not supported.', '');
+}
+
+/** Throws a `UserError` if the components that `docker version` lists show that the engine is Podman. */
+function refusePodmanEngine(parts: string, url: string): void {
+  if (/podman/i.test(parts))
+    throw refusal(
+      `the engine at ${url} is Podman, which is not supported.`,
+      'select another engine with --docker-host, ',
+    );
+}
+
+function refusal(what: string, mend: string): UserError {
+  return new UserError(
+    what,
+    `Install Docker (on Debian: apt-get install docker.io), ${mend}or use --runtime netns or process.`,
+  );
 }

@@ -27,6 +27,6 @@ test('translates a local command line for the image', () => {
     '/dev/stdout',
   ]);
   expect(() => insideCommand(['/usr/bin/etcd'], '/a/src')).toThrow(
-    /has no program \/usr\/bin\/etcd/,
+    /does not contain \/usr\/bin\/etcd/,
   );
 });

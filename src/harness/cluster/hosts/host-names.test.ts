@@ -9,7 +9,7 @@ test('parses a comma-separated list of SSH destinations', () => {
 test.each([
   ['m1,,m2', /"" is not a valid host name/],
   ['', /"" is not a valid host name/],
-  ['-oProxyCommand=x', /"-oProxyCommand=x" is no name/],
+  ['-oProxyCommand=x', /"-oProxyCommand=x" is not a valid host name/],
   ['m1,m 2', /"m 2" is not a valid host name/],
   ['m1,m2,m1', /m1 is listed twice/],
 ])('rejects %s', (text, why) => {

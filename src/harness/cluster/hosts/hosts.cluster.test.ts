@@ -98,7 +98,7 @@ async function subject(): Promise<Subject> {
 conforms({
   name: 'hosts',
   open: subject,
-  skips: [{ test: 'counts lost packets', why: 'plain processes there have none to lose' }],
+  skips: [{ test: 'counts lost packets', why: 'plain processes have no packet faults' }],
   unavailable: why,
 });
 

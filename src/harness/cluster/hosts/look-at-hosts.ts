@@ -7,7 +7,7 @@ import { Readable } from 'node:stream';
 import { constants, createGzip } from 'node:zlib';
 import { UserError } from '../../../base/user-error.ts';
 import { HOST_ENTRIES, programFiles } from '../docker/image/program-files.ts';
-import { tarOf, type TarEntry } from '../docker/image/tar.ts';
+import type { TarEntry } from '../docker/image/archive.ts';
 import { netnsTrouble, type NetnsProbe } from '../netns/probe.ts';
 import type { FarHost } from './far-host.ts';
 import type { Looked } from './inside/look.ts';
@@ -134,7 +134,8 @@ function ownNode(): TarEntry {
 }
 
 async function send(host: string, name: string, entries: readonly TarEntry[]): Promise<void> {
+  const { createArchive } = await import('../docker/image/archive.ts');
   const level = constants.Z_BEST_SPEED;
-  const packed = Readable.from(tarOf(entries)).pipe(createGzip({ level }));
+  const packed = Readable.from(createArchive(entries)).pipe(createGzip({ level }));
   await runSsh(host, takeLine(name), { input: packed });
 }

@@ -71,7 +71,7 @@ export interface Machines {
 /** Returns the reason why machines cannot be simulated here, if any. */
 export function noMachines(): string | undefined {
   if (process.platform !== 'linux' || process.getuid?.() !== 0)
-    return 'machines want root on Linux';
+    return 'machines need root on Linux';
   const missing = ['unshare', 'nsenter', 'ip', 'sshd', 'ssh'].find((name) => !findTool(name));
   return missing === undefined ? undefined : `there is no ${missing}`;
 }

@@ -10,13 +10,9 @@ export async function runSsh(
   line: string,
   options: Pick<RunOptions, 'input' | 'timeoutMs'> = {},
 ): Promise<string> {
-  const { stdout, stderr, code, signal, error } = await runProgram(sshCommand(host, line), options);
-  if (code === 0) return stdout;
-  if (error !== undefined) throw noSsh();
-  const { timeoutMs } = options;
-  const late = signal === 'SIGKILL' && timeoutMs !== undefined;
-  const how = late ? `no response within ${timeoutMs / 1000} s` : (signal ?? `exit ${code}`);
-  throw sshTrouble(host, stderr, how);
+  const result = await runProgram(sshCommand(host, line), options);
+  if (result.succeeded) return result.stdout;
+  throw result.missing ? noSsh() : sshTrouble(host, result.stderr, result.status);
 }
 
 export function noSsh(): UserError {

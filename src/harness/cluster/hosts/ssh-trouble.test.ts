@@ -14,7 +14,7 @@ Host key verification failed.`;
 test.each([
   [
     'ssh: Could not resolve hostname m1: Name or service not known',
-    /no host m1/,
+    /unknown host m1/,
     /Host m1.*ssh\/config/,
   ],
   [
@@ -28,7 +28,11 @@ test.each([
     /non-interactive login.*publickey,/,
     /ssh-add/,
   ],
-  ['ssh: connect to host m1 port 22: Connection refused', /not answer: connection refused/, /sshd/],
+  [
+    'ssh: connect to host m1 port 22: Connection refused',
+    /is unreachable: connection refused/,
+    /sshd/,
+  ],
   ['ssh: connect to host m1 port 22: Connection timed out', /connection timed out/, /sshd/],
   ['kex_exchange_identification: Connection closed by remote host', /connection closed/, /sshd/],
   ['line 0: Bad configuration option: x', /failed: line 0: Bad conf/, /ssh m1 true/],

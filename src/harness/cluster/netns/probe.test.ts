@@ -87,7 +87,7 @@ test('skips the other probes if the network cannot be created', async () => {
   expect(iptables).toBeNull();
   expect(abilities.network).toContain('permission denied');
   expect(new Set(ABILITIES.slice(1).map((ability) => abilities[ability]))).toEqual(
-    new Set(['not tried, since there is no network to try it on']),
+    new Set(['not probed, because the network could not be created']),
   );
 });
 

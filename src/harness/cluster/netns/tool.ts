@@ -1,7 +1,10 @@
-/** Runs system tools such as `ip` and `iptables`. Errors include the command and its stderr. */
+/**
+ * Runs system tools such as `ip` and `iptables`. This module is shipped to containers and remote hosts, which have no
+ * packages, so it uses `child_process` rather than execa.
+ */
+import { spawn } from 'node:child_process';
 import { accessSync, constants, statSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { type RunOptions, runProgram } from '../run-program.ts';
 
 /** Network tools live in these directories, which are not in an ordinary user's PATH on Debian. */
 const SBIN = ['/usr/local/sbin', '/usr/sbin', '/sbin'];
@@ -37,16 +40,43 @@ export class ToolFailed extends Error {
   }
 }
 
-/** The options of `runTool`. The default timeout is 10 s. */
-export type ToolOptions = Pick<RunOptions, 'input' | 'timeoutMs' | 'descriptors'>;
+/** Returns the environment for system tools. The C locale keeps their messages parseable. */
+export function toolEnv(): NodeJS.ProcessEnv {
+  return { ...process.env, PATH: toolPath(), LC_ALL: 'C' };
+}
+
+export interface ToolOptions {
+  /** The text for stdin, which is closed afterwards. */
+  readonly input?: string;
+  /** The time after which the tool is killed. The default is 10 s. */
+  readonly timeoutMs?: number;
+  /** Open file descriptors that the tool inherits as 3, 4 and so on. */
+  readonly descriptors?: readonly number[];
+}
 
 /** Runs a command and returns its stdout. Throws `ToolError` unless it exits with 0. */
-export async function tool(command: readonly string[], options: ToolOptions = {}): Promise<string> {
-  const env = { ...process.env, PATH: toolPath(), LC_ALL: 'C' };
-  const timeoutMs = options.timeoutMs ?? 10_000;
-  const ended = await runProgram(command, { ...options, timeoutMs, env });
-  const { stdout, stderr, code, signal, error } = ended;
-  if (code === 0) return stdout;
-  const how = signal === null ? `exit ${code}` : `killed by ${signal}`;
-  throw new ToolFailed(command, error?.message ?? how, stderr);
+export function tool(
+  command: readonly string[],
+  { input = '', timeoutMs = 10_000, descriptors = [] }: ToolOptions = {},
+): Promise<string> {
+  const [program = '', ...args] = command;
+  return new Promise((resolve, reject) => {
+    const child = spawn(program, args, {
+      stdio: ['pipe', 'pipe', 'pipe', ...descriptors],
+      env: toolEnv(),
+      timeout: timeoutMs,
+      killSignal: 'SIGKILL',
+    });
+    let [stdout, stderr] = ['', ''];
+    const fail = (status: string): void => reject(new ToolFailed(command, status, stderr));
+    child.stdout?.setEncoding('utf8').on('data', (text: string) => (stdout += text));
+    child.stderr?.setEncoding('utf8').on('data', (text: string) => (stderr += text));
+    child.on('error', (error) => fail(error.message));
+    child.on('close', (code, signal) => {
+      if (code === 0) resolve(stdout);
+      else fail(signal === null ? `exit ${code}` : `killed by ${signal}`);
+    });
+    // A tool that exits without reading its input explains why through its exit code.
+    child.stdin?.on('error', () => {}).end(input);
+  });
 }

@@ -43,7 +43,7 @@ test('takes the requested block, or fails and suggests the next one', async () =
   const { port } = server.address() as { port: number };
   await expect(takePorts(port - 3, 3)).rejects.toMatchObject({
     name: 'UserError',
-    message: expect.stringContaining(`port ${port} is taken`) as string,
+    message: expect.stringContaining(`port ${port} is in use`) as string,
     hint: expect.stringContaining(`--base-port ${port - 3 + 20}`) as string,
   });
   server.close();

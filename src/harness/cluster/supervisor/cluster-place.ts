@@ -34,8 +34,8 @@ export function clusterPlace(reach: PlaceReach): Place {
     kill: (node) => promised(() => testbed().kill(node)),
     start: (node) => promised(() => testbed().restart(node)),
     links: {
-      disturb: (fault) => promised(() => testbed().disturb(fault as Fault)),
-      calm: (id) => promised(() => testbed().calm(id)),
+      disturb: (fault) => promised(() => testbed().injectLinkFault(fault as Fault)),
+      calm: (id) => promised(() => testbed().healLinkFault(id)),
       reset: (links) => promised(() => testbed().reset(links)),
     },
     programs: {

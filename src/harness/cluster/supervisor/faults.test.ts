@@ -10,7 +10,7 @@ const wish = (
 
 test("accepts only the cluster's nodes and removes duplicates", () => {
   expect(chosenNodes(['n2,n1', 'n2'], NODES)).toEqual(['n2', 'n1']);
-  expect(() => chosenNodes(['n4'], NODES)).toThrow('no node n4');
+  expect(() => chosenNodes(['n4'], NODES)).toThrow('unknown node n4');
 });
 
 test('derives unspecified choices from the seed alone', () => {

@@ -67,8 +67,8 @@ describe('a link fault', () => {
 
   test.each<[string, Fault, boolean, RegExp]>([
     ['what only packets can suffer', link('corrupt'), true, /no sch_netem/],
-    ['without a proxy', link('delay'), false, /no sch_netem, and the links run without/],
-    ['no such shape', link('bend'), true, /carry out "link:bend"/],
+    ['without a proxy', link('delay'), false, /no sch_netem, and the link proxy is disabled/],
+    ['no such shape', link('bend'), true, /does not support "link:bend"/],
     ['no links', link('delay', {}, []), true, /no links/],
   ])('is rejected with a reason: %s', async (_, fault, proxied, reason) => {
     const { packets } = packetsThat([]);

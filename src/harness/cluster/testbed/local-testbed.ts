@@ -161,11 +161,11 @@ export class LocalTestbed implements Testbed {
     return this.#node(node).process.kill();
   }
 
-  disturb(fault: Fault): Promise<void> {
+  injectLinkFault(fault: Fault): Promise<void> {
     return this.#linkFaults.disturb(fault);
   }
 
-  calm(id: number): Promise<Calmed> {
+  healLinkFault(id: number): Promise<Calmed> {
     return this.#linkFaults.calm(id);
   }
 

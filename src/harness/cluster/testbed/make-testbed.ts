@@ -4,9 +4,12 @@ import type { Target } from '../../target.ts';
 import { importFile } from '../../../base/modules/import-file.ts';
 import { FRAME_FORMAT, type FrameFormat } from '../../wire/frames.ts';
 import { LinkProxy } from '../proxy/link-proxy.ts';
-import { makeHostsTestbed } from '../hosts/hosts-testbed.ts';
+import type { FarHost } from '../hosts/far-host.ts';
+import { HostNode } from '../hosts/host-node.ts';
+import { HostsNetwork } from '../hosts/hosts-network.ts';
 import { NetnsNetwork } from '../netns/netns-network.ts';
 import type { Frames, TestbedConfig } from './testbed.ts';
+import type { Links } from './links.ts';
 import { LocalTestbed } from './local-testbed.ts';
 import { LOOPBACK_NETWORK } from './loopback.ts';
 import type { OnGroup } from './spawn-group.ts';
@@ -28,4 +31,20 @@ async function formatOf(frames: Frames): Promise<FrameFormat | undefined> {
   if (loaded.default?.frames === undefined)
     throw new UserError(`${frames.module} no longer defines frames.`);
   return loaded.default.frames;
+}
+
+/** Creates the testbed of a cluster on remote hosts, where an agent on each host runs the processes. */
+function makeHostsTestbed(
+  config: TestbedConfig,
+  hosts: readonly FarHost[],
+  proxy: Links | undefined,
+  onGroup: OnGroup = () => {},
+): LocalTestbed {
+  const network = new HostsNetwork({ hosts, dir: config.dir, onGroup });
+  return new LocalTestbed(config, network, proxy, onGroup, (node, log, onExit) => {
+    const place = { line: () => network.line(node), folder: () => network.folder(node) };
+    const made = new HostNode(place, node, log, onExit);
+    network.nodes.set(node, made);
+    return made;
+  });
 }

@@ -2,13 +2,20 @@
  * Runs one node's process in its own process group, and pauses, resumes and kills it together with its descendants. Its
  * stdin stays open for the lifetime of this process, so a node that watches stdin exits with hermes.
  */
-import { execFile, spawn, type ChildProcess } from 'node:child_process';
-import { closeSync, fchownSync, fstatSync, mkdirSync, openSync, readSync } from 'node:fs';
+import { execFile, execFileSync, spawn, type ChildProcess } from 'node:child_process';
+import {
+  closeSync,
+  fchownSync,
+  fstatSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  readSync,
+} from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';
 import type { NodeName } from '../../../base/operation.ts';
-import { descendantsOf } from './descendants.ts';
 import { prepareSpawn } from './drop-root.ts';
 import type { Command, Exit, NodeHandle, ProcessState } from './node-handle.ts';
 
@@ -175,4 +182,31 @@ export function lastLines(file: string): string[] {
   } finally {
     if (log !== undefined) closeSync(log);
   }
+}
+
+/**
+ * Returns all descendants of a process regardless of process group. PostgreSQL, for example, puts each of its processes
+ * in its own group.
+ */
+export function descendantsOf(pid: number): readonly number[] {
+  const childrenOf = process.platform === 'linux' ? childrenByKernel : childrenByTable();
+  const found = [pid];
+  // The loop also visits pids that are added while it runs.
+  for (const each of found) found.push(...childrenOf(each));
+  return found.slice(1);
+}
+
+function childrenByKernel(pid: number): readonly number[] {
+  try {
+    const said = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8');
+    return said.split(' ').filter(Boolean).map(Number);
+  } catch {
+    return []; // The process has just exited.
+  }
+}
+
+function childrenByTable(): (pid: number) => readonly number[] {
+  const said = execFileSync('ps', ['-A', '-o', 'pid=,ppid='], { encoding: 'utf8' });
+  const rows = said.split('\n').map((line) => line.trim().split(/\s+/).map(Number));
+  return (pid) => rows.filter(([, parent]) => parent === pid).map(([child]) => child as number);
 }

@@ -32,8 +32,8 @@ export class RemoteTestbed implements Testbed {
   readonly pause = this.#order('pause');
   readonly resume = this.#order('resume');
   readonly kill = this.#order('kill');
-  readonly disturb = this.#order('disturb');
-  readonly calm = this.#order('calm');
+  readonly injectLinkFault = this.#order('injectLinkFault');
+  readonly healLinkFault = this.#order('healLinkFault');
   readonly reset = this.#order('reset');
   readonly #config: TestbedConfig;
   readonly #child: ChildProcess;

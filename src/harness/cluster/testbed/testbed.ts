@@ -104,8 +104,8 @@ export interface Testbed {
   /** Kills a node. Returns false if it was already down. */
   kill(node: NodeName): Promise<boolean>;
   /** Applies a fault to its links until it is healed. */
-  disturb(fault: Fault): Promise<void>;
-  calm(id: number): Promise<Calmed>;
+  injectLinkFault(fault: Fault): Promise<void>;
+  healLinkFault(id: number): Promise<Calmed>;
   /** Resets the connections between the ends of the links and returns their number. */
   reset(links: readonly Link[]): Promise<number>;
   /** Stops everything and returns whatever could not be removed. It is safe to call this more than once. */

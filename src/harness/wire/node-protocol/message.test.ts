@@ -35,7 +35,7 @@ test('parses a line or describes its problem, and never throws', () => {
   expect(readMessage('{"src":"n0","dest":"c1","body":{"type":"echo_ok"}}')).toMatchObject({
     dest: 'c1',
   });
-  expect(readMessage('Starting up!')).toContain('no JSON');
+  expect(readMessage('Starting up!')).toContain('not JSON');
   expect(readMessage('[1]')).toContain('"src"');
   expect(readMessage('{"src":"n0","dest":3,"body":{}}')).toContain('"dest" is 3');
   expect(readMessage('{"src":"n0","dest":"n1"}')).toContain('"body" is missing');
@@ -56,7 +56,9 @@ test('requires exactly the expected fields in a response and accepts null as an 
   expect(wrongWith({ type: 'read_ok' }, form)).toContain('"messages" is missing');
   expect(wrongWith({ type: 'read_ok', messages: ['1'] }, form)).toContain('item 0');
   expect(wrongWith({ type: 'read', messages: [] }, form)).toContain('"type" is "read"');
-  expect(wrongWith({ type: 'read_ok', messages: [], key: 1 }, form)).toContain('"key" besides');
+  expect(wrongWith({ type: 'read_ok', messages: [], key: 1 }, form)).toContain(
+    'unexpected field "key"',
+  );
   const polls = { type: 'poll_ok', fields: { msgs: mapOf(listOf(tuple(whole, anything))) } };
   expect(wrongWith({ type: 'poll_ok', msgs: { k: [[0, 'a']] } }, polls)).toBeUndefined();
   expect(wrongWith({ type: 'poll_ok', msgs: { k: [[0]] } }, polls)).toContain('"k"');

@@ -9,7 +9,7 @@ import { engineTrouble } from '../engine-trouble.ts';
 import { LABEL, labelFlags } from '../labels.ts';
 import { BASE_STAGE, DOCKERFILE, OFFICIAL } from './dockerfile.ts';
 import { machineRoot } from './machine-root.ts';
-import { type TarEntry, tarOf } from './tar.ts';
+import type { TarEntry } from './archive.ts';
 
 /** How long to wait for a registry's first response. */
 const ANSWER_WITHIN_MS = 4_000;
@@ -139,8 +139,9 @@ export async function importFiles(
   changes: readonly string[],
 ): Promise<void> {
   const flags = changes.flatMap((change) => ['--change', change]);
+  const { createArchive } = await import('./archive.ts');
   await engine.step('import an image', ['import', ...flags, '-', tag], {
-    input: tarOf(files),
+    input: createArchive(files),
     timeoutMs: IMPORT_WITHIN_MS,
   });
 }

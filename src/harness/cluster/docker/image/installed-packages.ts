@@ -4,9 +4,9 @@
  */
 import { lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { tool } from '../../netns/tool.ts';
+import { readOutput } from '../../run-program.ts';
 import { merged } from './machine-root.ts';
-import type { TarEntry } from './tar.ts';
+import type { TarEntry } from './archive.ts';
 
 /** A package, as dpkg describes it. */
 export interface Package {
@@ -31,7 +31,7 @@ const LEFT_OUT = /^\/usr\/share\/(?:doc|man|info|locale|lintian|bug)\//;
 export async function installedPackages(
   names: readonly string[],
 ): Promise<readonly Package[] | undefined> {
-  const said = await tool(['dpkg-query', '--show', `--showformat=${FORMAT}`]).catch(() => '');
+  const said = await readOutput(['dpkg-query', '--show', `--showformat=${FORMAT}`]).catch(() => '');
   return closureOf(packagesOf(said), names);
 }
 
@@ -87,7 +87,7 @@ export function closureOf(
 
 /** Returns all files of the packages, plus the symlinks of Debian's alternatives system. */
 export async function filesOf(packages: readonly Package[]): Promise<readonly TarEntry[]> {
-  const said = await tool(['dpkg-query', '--listfiles', ...packages.map(({ name }) => name)]);
+  const said = await readOutput(['dpkg-query', '--listfiles', ...packages.map(({ name }) => name)]);
   const paths = new Set(said.split('\n').filter((path) => path.startsWith('/') && path !== '/.'));
   return [...paths, ...alternatives(paths)].filter((path) => !LEFT_OUT.test(path)).flatMap(entryOf);
 }
@@ -98,7 +98,7 @@ function entryOf(path: string): TarEntry[] {
   if (found === undefined || (found.isSymbolicLink() && path.indexOf('/', 1) < 0)) return [];
   const [inside, mode] = [merged(path).slice(1), found.mode & 0o1777];
   if (found.isSymbolicLink()) return [{ path: inside, content: { link: readlinkSync(path) } }];
-  if (found.isDirectory()) return [{ path: inside, content: { folder: true }, mode }];
+  if (found.isDirectory()) return [{ path: inside, content: { directory: true }, mode }];
   return found.isFile() ? [{ path: inside, content: { file: path, size: found.size }, mode }] : [];
 }
 

@@ -5,9 +5,10 @@
 import { existsSync, readdirSync, readlinkSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { UserError } from '../../../../base/user-error.ts';
-import { findTool, tool } from '../../netns/tool.ts';
+import { findTool } from '../../netns/tool.ts';
+import { readOutput } from '../../run-program.ts';
 import { INSIDE } from '../inside-paths.ts';
-import type { TarEntry } from './tar.ts';
+import type { TarEntry } from './archive.ts';
 
 const NETWORK = ['ip', 'tc', 'ss'] as const;
 const IPTABLES = ['iptables', 'iptables-save', 'iptables-restore'] as const;
@@ -58,10 +59,10 @@ export function skeleton(): TarEntry[] {
   return [
     ...['dev', 'proc', 'sys', 'run', 'root'].map((path): TarEntry => ({
       path,
-      content: { folder: true },
+      content: { directory: true },
     })),
-    { path: 'tmp', content: { folder: true }, mode: 0o1777 },
-    { path: INSIDE.data.slice(1), content: { folder: true } },
+    { path: 'tmp', content: { directory: true }, mode: 0o1777 },
+    { path: INSIDE.data.slice(1), content: { directory: true } },
     text('etc/passwd', [
       'root:x:0:0:root:/root:/bin/false',
       'nobody:x:65534:65534:nobody:/nonexistent:/bin/false',
@@ -110,7 +111,7 @@ function real(name: string): string {
 async function librariesOf(files: readonly string[]): Promise<string[]> {
   if (files.length === 0) return [];
   const found = new Set<string>();
-  const said = await tool(['ldd', ...files], { timeoutMs: 60_000 });
+  const said = await readOutput(['ldd', ...files], 60_000);
   for (const line of said.split('\n')) {
     const missing = /^\s*(\S+) => not found/.exec(line);
     if (missing !== null) throw new Error(`the shared library ${missing[1]} was not found`);

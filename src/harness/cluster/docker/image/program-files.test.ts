@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { DOCKERFILE } from './dockerfile.ts';
 import { programFiles, SOURCE } from './program-files.ts';
-import { tarOf } from './tar.ts';
+import { createArchive } from './archive.ts';
 
 let folder: string;
 beforeEach(() => {
@@ -26,7 +26,7 @@ test('includes only what containers run, without tests, commands or checkers', (
 
 test('produces files that run unmodified', async () => {
   const chunks: Uint8Array[] = [];
-  for await (const chunk of tarOf(programFiles().entries())) chunks.push(chunk);
+  for await (const chunk of createArchive(programFiles().entries())) chunks.push(chunk);
   execFileSync('tar', ['-xf', '-', '-C', folder], { input: Buffer.concat(chunks) });
   const entry = join(folder, 'opt/hermes/src/kv/server/main.js');
   const run = (): string =>

@@ -8,7 +8,7 @@ import module from 'node:module'; // A named import would fail on Node 20 before
 import { dirname, extname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { insidePath } from '../inside-paths.ts';
-import type { TarEntry } from './tar.ts';
+import type { TarEntry } from './archive.ts';
 
 /** The source root of this file: `src`, or `dist/src` in a build. */
 export const SOURCE = fileURLToPath(new URL('../../../..', import.meta.url)).replace(/\/$/, '');

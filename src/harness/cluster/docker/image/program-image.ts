@@ -10,7 +10,6 @@ import { LABEL, labelFlags } from '../labels.ts';
 import { baseTag, ensureBase, hasImage } from './base-image.ts';
 import { withImageLock } from './image-lock.ts';
 import { programFiles, SOURCE, type ProgramFiles } from './program-files.ts';
-import { tarOf } from './tar.ts';
 
 const REPOSITORY = 'hermes';
 const LATEST = `${REPOSITORY}:latest`;
@@ -57,8 +56,9 @@ async function addProgram(
   const made = await engine.step('create an image', ['create', ...labels, base, 'none']);
   const container = made.trim();
   try {
+    const { createArchive } = await import('./archive.ts');
     const copy = ['cp', '--archive', '-', `${container}:/`];
-    await engine.step('copy hermes into an image', copy, { input: tarOf(entries()) });
+    await engine.step('copy hermes into an image', copy, { input: createArchive(entries()) });
     const launch = `${INSIDE.source}/harness/cluster/docker/inside/launch.js`;
     const changes = [
       `ENTRYPOINT ["${INSIDE.node}","--disable-warning=ExperimentalWarning","${launch}"]`,

@@ -22,7 +22,7 @@ import {
 import { withImageLock } from './image-lock.ts';
 import { filesOf, installedPackages } from './installed-packages.ts';
 import { mergedFolders, skeleton, withLibraries } from './machine-root.ts';
-import type { TarEntry } from './tar.ts';
+import type { TarEntry } from './archive.ts';
 
 const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 type System = Pick<Target, 'name' | 'needs'>;

@@ -1,0 +1,10 @@
+/**
+ * The part of the public API that targets use. The built-in targets import nothing else from `src`, so they can do only
+ * what a user's target can. They do not import `api.ts` itself, because it also loads the checkers and the built-in store.
+ */
+export type { Mode } from '../base/mode.ts';
+export { Definite, type Op, type Outcome, Unavailable, type Value } from '../base/operation.ts';
+export type { Client, NodeInfo, NodePlace, Program, StartOptions, Target } from './target.ts';
+export { closeOnFailure, openSocket } from './target/open-socket.ts';
+export { RespClient } from './target/resp-client.ts';
+export type { Reply as RespReply } from './wire/resp.ts';
