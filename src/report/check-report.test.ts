@@ -139,7 +139,7 @@ describe('a history file', () => {
     const mine = await checkArgument(file('STALE.jsonl'), options({ model: file('model.ts') }));
     expect(mine.document).toMatchObject({ valid: true, checker: 'frontier 1 key, widest 1' });
     await expect(checkArgument(file('odd.jsonl'), options())).rejects.toThrow(
-      'no built-in model knows the operation "dance"',
+      'no built-in model supports the operation "dance"',
     );
     await expect(checkArgument(file('none.jsonl'), options())).rejects.toThrow(
       'no history is called',

@@ -16,7 +16,9 @@ test('reports a value that was never written but accepts it, as Maelstrom does',
   expect(results['valid?']).toBe(true);
   expect(results['not']).toEqual(new Set());
   expect(problems).toEqual([]);
-  expect(remarks.join()).toContain('saw 0 in key 1, which nobody ever tried to write. Maelstrom');
+  expect(remarks.join()).toContain(
+    'read 0 from key 1, but no transaction attempted to write that value. Maelstrom',
+  );
 });
 
 test("rejects a read of a failed transaction's write", () => {
