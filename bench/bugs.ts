@@ -1,6 +1,6 @@
 /**
  * Measures how quickly each injectable bug is detected in every environment that can expose it. `npm run bugs` writes
- * `docs/bugs.json` and generates the tables of `docs/bugs.md` from it.
+ * `docs/bugs.json` and generates the tables of `docs/reference/bugs.md` from it.
  *
  *   --worlds explore,sim,clients,real   environments to search                 (default all)
  *   --only M1,abort-at-once             only these bugs
@@ -34,7 +34,7 @@ import {
 import { prepareTest } from '../src/harness/plan/test-setup.ts';
 
 const FIGURES = new URL('../docs/bugs.json', import.meta.url);
-const PAGE = new URL('../docs/bugs.md', import.meta.url);
+const PAGE = new URL('../docs/reference/bugs.md', import.meta.url);
 
 const { values: flags } = parseArgs({
   options: {

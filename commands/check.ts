@@ -33,7 +33,7 @@ export default class CheckCommand extends HermesCommand {
       multiple: true,
       multipleNonGreedy: true,
       description:
-        'checker to run: linearizable, elle (transactions), divergent, a property (set, set-full, counter, stats, …; see docs/checkers.md), or a file such as ./mine.ts (default: those that the history names, or else those that apply)',
+        'checker to run: linearizable, elle (transactions), divergent, a property (set, set-full, counter, stats, …; see docs/reference/checkers.md), or a file such as ./mine.ts (default: those that the history names, or else those that apply)',
     }),
     algorithm: Flags.option({
       options: ['auto', 'zones', 'frontier', 'wgl', 'linear', 'competition'] as const,

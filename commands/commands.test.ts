@@ -51,8 +51,8 @@ test('no glossary term has the name of a command, which would hide it in hermes 
   );
 });
 
-test('docs/commands.md is up to date (npm run docs regenerates it)', () => {
-  const page = readFileSync(new URL('../docs/commands.md', import.meta.url), 'utf8');
+test('docs/reference/commands.md is up to date (npm run docs regenerates it)', () => {
+  const page = readFileSync(new URL('../docs/reference/commands.md', import.meta.url), 'utf8');
   expect(page).toBe(commandsPage(config));
 });
 

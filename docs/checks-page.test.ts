@@ -6,7 +6,7 @@ import { WORKLOADS } from '../src/harness/plan/user-modules.ts';
 
 const page = readFileSync(new URL('checkers.md', import.meta.url), 'utf8');
 
-test('the tables of docs/checkers.md say what the sources say (npm run docs writes them)', async () => {
+test('the tables of docs/reference/checkers.md say what the sources say (npm run docs writes them)', async () => {
   expect(page).toBe(withTables(page, await builtInWorkloads()));
 });
 

@@ -1,4 +1,4 @@
-/** The tables of `docs/checkers.md` that the sources know, between `<!-- table: NAME -->` and `<!-- /table -->`. */
+/** The tables of `docs/reference/checkers.md` that the sources know, between `<!-- table: NAME -->` and `<!-- /table -->`. */
 import { MODEL_NAMES as CONSISTENCY_MODELS } from '../src/checkers/elle/models.ts';
 import { MODEL_NAMES, OPERATIONS, kindOfModel } from '../src/checkers/models/models.ts';
 import { PROPERTIES } from '../src/checkers/properties/properties.ts';

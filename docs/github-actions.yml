@@ -1,6 +1,6 @@
 # Every pull request, and longer at night: clients work while nodes are killed and links are cut.
 #
-# Copy it to .github/workflows/hermes.yml. hermes is among the devDependencies (docs/project.md says how), and
+# Copy it to .github/workflows/hermes.yml. hermes is among the devDependencies (docs/guides/project.md says how), and
 # hermes.config.ts names the system under test.
 name: hermes
 on:

@@ -1,6 +1,6 @@
 # hermes in a browser, on GitHub Pages: anew with every push to the main branch.
 #
-# Copy it to .github/workflows/page.yml. hermes is among the devDependencies (docs/project.md says how), and the
+# Copy it to .github/workflows/page.yml. hermes is among the devDependencies (docs/guides/project.md says how), and the
 # repository's settings name "GitHub Actions" as the source of its pages.
 name: page
 on:

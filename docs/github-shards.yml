@@ -1,7 +1,7 @@
 # Every night twenty thousand seeds in the simulator, on four machines: each does a quarter of them, and a last job
 # judges the whole.
 #
-# Copy it to .github/workflows/hermes-night.yml. hermes is among the devDependencies (docs/project.md says how).
+# Copy it to .github/workflows/hermes-night.yml. hermes is among the devDependencies (docs/guides/project.md says how).
 name: hermes at night
 on:
   schedule:

@@ -31,6 +31,8 @@ test('a word is found in any spelling and letter case', () => {
   expect(wordOf('gossip')).toBeUndefined();
 });
 
-test('docs/words.md is the table (npm run docs writes it)', () => {
-  expect(readFileSync(new URL('../../docs/words.md', import.meta.url), 'utf8')).toBe(wordsPage());
+test('docs/reference/glossary.md is the table (npm run docs writes it)', () => {
+  expect(readFileSync(new URL('../../docs/reference/glossary.md', import.meta.url), 'utf8')).toBe(
+    wordsPage(),
+  );
 });

@@ -1,6 +1,6 @@
 /**
  * The technical terms in our output, each explained in three sentences and an example. `hermes help WORD` and
- * `docs/words.md` are made from this table.
+ * `docs/reference/glossary.md` are made from this table.
  */
 
 export interface Word {
@@ -477,7 +477,7 @@ function find(lower: string): Word | undefined {
   );
 }
 
-/** The whole table as `docs/words.md`. */
+/** The whole table as `docs/reference/glossary.md`. */
 export function wordsPage(): string {
   const entries = WORDS.map(({ word, also, means, example }) => {
     const heading = also === undefined ? word : `${word} (${also.join(', ')})`;

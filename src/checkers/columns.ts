@@ -1,7 +1,7 @@
 /**
  * One key's operations as a struct of arrays: READ, WRITE and CAS over dense value ids.
  *
- * Here alone the table of operations (docs/histories.md) becomes what the register checkers judge. Operations that
+ * Here alone the table of operations (docs/reference/histories.md) becomes what the register checkers judge. Operations that
  * failed did not happen and are dropped, unless they tell which value they found: then they are a READ. Reads without
  * an answer are dropped.
  */

@@ -1,5 +1,5 @@
 /**
- * The sequential register: read, write, cas, add, getset, delete, as in the table of operations (docs/histories.md).
+ * The sequential register: read, write, cas, add, getset, delete, as in the table of operations (docs/reference/histories.md).
  */
 import type { Value } from '../../base/operation.ts';
 import type { Model } from '../checker.ts';

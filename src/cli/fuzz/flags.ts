@@ -40,7 +40,7 @@ export const FUZZ_FLAGS = {
     }),
     client: Flags.string({
       description:
-        "send requests through this program instead of the target's client (see docs/targets.md)",
+        "send requests through this program instead of the target's client (see docs/reference/targets.md)",
     }),
   }),
   ...group('CLUSTER', {

@@ -206,7 +206,7 @@ function planExpect(names: readonly string[] | undefined): Pick<Plan, 'expect'> 
   const known = [...CHECKER_NAMES, ...MODEL_NAMES];
   throw new UserError(
     `--expect ${odd}: unknown checker or consistency model.`,
-    `${didYouMean(odd, known)}Choose a checker such as linearizable, or a consistency model; docs/checkers.md lists them.`,
+    `${didYouMean(odd, known)}Choose a checker such as linearizable, or a consistency model; docs/reference/checkers.md lists them.`,
   );
 }
 

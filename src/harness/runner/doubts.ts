@@ -47,7 +47,7 @@ export function wrongResponse({ wrongResponse: wrong }: Clients): Doubt | undefi
   const before = steps.length > 1 ? `, after ${list(steps.slice(0, -1))}` : '';
   return {
     reason: 'initial-check',
-    why: `${steps.at(-1)} gave a wrong response on a fresh key${before}: expected ${expected}, got ${actual}. No fault and no other client was active on ${node}, so suspect the client first: docs/targets.md lists what invoke() must return. If the client is right, --skip-initial-check runs the test anyway.`,
+    why: `${steps.at(-1)} gave a wrong response on a fresh key${before}: expected ${expected}, got ${actual}. No fault and no other client was active on ${node}, so suspect the client first: docs/reference/targets.md lists what invoke() must return. If the client is right, --skip-initial-check runs the test anyway.`,
     detail: { node, steps, expected, actual },
   };
 }

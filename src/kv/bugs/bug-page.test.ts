@@ -4,8 +4,8 @@ import { bugsDoc } from '../../../docs/write.ts';
 import { bugLines, bugList, worlds } from './bug-list.ts';
 import { bugsPage } from './bug-page.ts';
 
-test('docs/bugs.md is the table (npm run docs writes it)', async () => {
-  const page = readFileSync(new URL('../../../docs/bugs.md', import.meta.url), 'utf8');
+test('docs/reference/bugs.md is the table (npm run docs writes it)', async () => {
+  const page = readFileSync(new URL('../../../docs/reference/bugs.md', import.meta.url), 'utf8');
   expect(page).toBe(await bugsDoc());
 });
 

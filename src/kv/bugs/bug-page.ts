@@ -1,4 +1,4 @@
-/** `docs/bugs.md`: every planted bug, what it breaks, and what shows it. */
+/** `docs/reference/bugs.md`: every planted bug, what it breaks, and what shows it. */
 import { plural } from '../../base/figures.ts';
 import { type ListedBug, WORLD_NAMES, worlds } from './bug-list.ts';
 import type { Catch, Caught, HuntingWorld } from './hunt-bug.ts';

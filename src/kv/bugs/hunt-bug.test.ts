@@ -1,5 +1,5 @@
 /**
- * The cheap rows of docs/bugs.md: bugs that a small exploration, or a few simulated runs, must show on every
+ * The cheap rows of docs/reference/bugs.md: bugs that a small exploration, or a few simulated runs, must show on every
  * change; and the same exploration finds nothing where the bug is not planted.
  */
 import { readFileSync } from 'node:fs';

@@ -1,7 +1,7 @@
 /**
  * What a protocol brings: one folder with an object of this type, and a line in `protocols.ts`. Hosts,
  * simulator, explorer, scripts, traces and commands know a protocol by this object alone. How to write one:
- * docs/protocols.md. The smallest that is complete: `solo/`.
+ * docs/internals/protocols.md. The smallest that is complete: `solo/`.
  */
 import type { Reader, Writer } from '../../base/bytes.ts';
 import type { Mode } from '../../base/mode.ts';

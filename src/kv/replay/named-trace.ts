@@ -1,4 +1,4 @@
-/** The named traces of docs/protocol.md, step by step on the real machines: `hermes replay G3`. */
+/** The named traces of docs/internals/protocol.md, step by step on the real machines: `hermes replay G3`. */
 import { globSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** Runs the commands of `docs/replica.md` exactly as they stand there, a process per terminal. */
+/** Runs the commands of `docs/guides/replica.md` exactly as they stand there, a process per terminal. */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
@@ -9,7 +9,7 @@ import { eventually } from './replicas.case.ts';
 
 const run = promisify(execFile);
 const repo = fileURLToPath(new URL('../../..', import.meta.url));
-const page = readFileSync(new URL('../../../docs/replica.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../../docs/guides/replica.md', import.meta.url), 'utf8');
 const blocks = [
   ...page.matchAll(/(?:<!-- shows: (.*) -->\n)?```sh terminal=(\d)\n([^`]*)\n```/g),
 ].map(([, shows, terminal, command]) => ({

@@ -1,7 +1,7 @@
 /**
  * ABD (Attiya, Bar-Noy and Dolev 1995; with several writers as Lynch and Shvartsman have it): whoever is asked
  * asks a majority, and tells a majority. There is no leader, no lease and no clock, and a node that dies stops
- * nobody. The rules (AB-1 …) are those of docs/protocols.md.
+ * nobody. The rules (AB-1 …) are those of docs/internals/protocols.md.
  */
 import type { NodeRef } from '../../../base/operation.ts';
 import { type Machine, NO_EFFECTS } from '../machine.ts';

@@ -1,6 +1,6 @@
 /**
  * Planted bugs: each switches off one rule of the protocol, at the line that enforces it. The
- * checkers must find every one of them. `zoo` is the number in the table of docs/protocol.md.
+ * checkers must find every one of them. `zoo` is the number in the table of docs/internals/protocol.md.
  */
 import { type BugInfo, WAITS_FOR_EVER } from '../bug-info.ts';
 import type { Config } from '../machine.ts';

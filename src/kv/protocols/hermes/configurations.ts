@@ -9,7 +9,7 @@ export interface Row {
 }
 
 /**
- * The table of configurations (docs/protocol.md has the rules that they cover). The model of the rules
+ * The table of configurations (docs/internals/protocol.md has the rules that they cover). The model of the rules
  * had one key and other ghosts, knew no repeated INVs, and left no states out: an order of magnitude.
  */
 export const ROWS: readonly Row[] = [

@@ -1,11 +1,11 @@
 /**
- * Where the protocol as published goes wrong, and the rule that mends it here (docs/findings.md). Each
+ * Where the protocol as published goes wrong, and the rule that mends it here (docs/reference/findings.md). Each
  * finding is one or two planted bugs; all of them together are the published protocol.
  */
 import type { HermesBug } from './bugs.ts';
 
 export interface Finding {
-  /** `F1` to `F7`, as docs/protocol.md has them. */
+  /** `F1` to `F7`, as docs/internals/protocol.md has them. */
   readonly id: string;
   /** Switches that bring the published rule back. */
   readonly bugs: readonly HermesBug[];

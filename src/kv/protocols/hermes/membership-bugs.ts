@@ -1,6 +1,6 @@
 /**
  * Planted bugs of views, leases and rejoin: each switches off one rule. They need a membership that
- * decides (`reliableMembership`); `zoo` is the number in the table of docs/protocol.md. `cached-clock` is one
+ * decides (`reliableMembership`); `zoo` is the number in the table of docs/internals/protocol.md. `cached-clock` is one
  * of the host, which samples time for each step (`kv/server/replica-host.ts`).
  */
 import { BUSY, type BugInfo, WAITS_FOR_EVER } from '../bug-info.ts';

@@ -1,6 +1,6 @@
 /**
  * Multi-Paxos (Lamport 1998; van Renesse and Altinbuken 2015): slots are filled by whoever leads, and a value is
- * chosen when a majority has accepted it in one ballot. The rules (PX-1 …) are those of docs/paxos.md.
+ * chosen when a majority has accepted it in one ballot. The rules (PX-1 …) are those of docs/internals/paxos.md.
  */
 import { recallState } from '../rsm/log.ts';
 import { logMachine } from '../rsm/machine.ts';

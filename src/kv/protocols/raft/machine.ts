@@ -1,6 +1,6 @@
 /**
  * Raft (Ongaro and Ousterhout 2014; Ongaro's dissertation for reads, members and leases): a leader orders all
- * updates, and what a majority has on disk is done. The rules (RF-1 …) are those of docs/raft.md.
+ * updates, and what a majority has on disk is done. The rules (RF-1 …) are those of docs/internals/raft.md.
  */
 import { lastIndex, recallState, termAt } from '../rsm/log.ts';
 import { logMachine } from '../rsm/machine.ts';

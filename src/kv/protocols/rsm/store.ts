@@ -1,7 +1,7 @@
 /**
  * What the entries of a log make: keys with their values, and of each node what was carried out for it. A command
  * that stands in the log twice is carried out once. Every replica makes the same of the same log. The rules
- * (RS-2, RS-4) are those of docs/raft.md.
+ * (RS-2, RS-4) are those of docs/internals/raft.md.
  */
 import type { Reader, Writer } from '../../../base/bytes.ts';
 import { readCommand, writeCommand } from '../../codec/command-codec.ts';

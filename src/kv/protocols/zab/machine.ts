@@ -1,6 +1,6 @@
 /**
  * ZAB (Junqueira, Reed and Serafini 2011), as ZooKeeper runs it: an election that prefers the longest history, then an
- * epoch for it, then that history for all, and only then requests. The rules (ZB-1 …) are those of docs/zab.md.
+ * epoch for it, then that history for all, and only then requests. The rules (ZB-1 …) are those of docs/internals/zab.md.
  */
 import { recallState } from '../rsm/log.ts';
 import { logMachine } from '../rsm/machine.ts';

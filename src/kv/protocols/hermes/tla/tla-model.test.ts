@@ -76,7 +76,7 @@ function looks(search: Search): string[] {
   });
 }
 
-/** The actions in which our rules differ, and what they do to the count (docs/tla.md). */
+/** The actions in which our rules differ, and what they do to the count (docs/internals/tla.md). */
 const BRIDGED: readonly (readonly [string, Partial<TlaBounds>, number])[] = [
   ['tla-2x2', { without: ['write-plus-one'] }, 31],
   ['tla-2x2', { without: ['complete-on-higher-val'] }, 178],

@@ -3,7 +3,7 @@
  * machines: their rules, their network, their failures. It must have as many distinct states as theirs.
  *
  * Messages are addressed to nobody and stay for ever; a failure is a view change at all nodes at once;
- * versions are bounded. docs/tla.md says which action is which input.
+ * versions are bounded. docs/internals/tla.md says which action is which input.
  */
 import { latin1Text } from '../../../../base/encodings.ts';
 import { nodeName } from '../../../../base/node-name.ts';

@@ -5,7 +5,7 @@
  * who wrote last, which acknowledgements came, in which epoch a write was last sent. So the machine is
  * put in a case that gives it the inputs that an action stands for, and keeps those history variables.
  * The case decides when, as the guards of the specification do; what happens then is up to the machine.
- * docs/tla.md goes through the actions one by one.
+ * docs/internals/tla.md goes through the actions one by one.
  */
 import { Reader, Writer } from '../../../../base/bytes.ts';
 import type { Command, NodeId } from '../../../../base/operation.ts';
