@@ -4,7 +4,7 @@ import { CHECKER_NAMES } from '../src/checkers/check-names.ts';
 import { builtInWorkloads, withTables } from './checks-page.ts';
 import { WORKLOADS } from '../src/harness/plan/user-modules.ts';
 
-const page = readFileSync(new URL('checkers.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('reference/checkers.md', import.meta.url), 'utf8');
 
 test('the tables of docs/reference/checkers.md say what the sources say (npm run docs writes them)', async () => {
   expect(page).toBe(withTables(page, await builtInWorkloads()));

@@ -10,7 +10,7 @@ import { KINDS, shapeNames } from '../src/harness/nemesis/kinds.ts';
 import { parseNemesis } from '../src/harness/nemesis/nemesis.ts';
 import { keepsPromises } from '../src/harness/nemesis/promises.ts';
 
-const page = readFileSync(fileURLToPath(new URL('faults.md', import.meta.url)), 'utf8');
+const page = readFileSync(fileURLToPath(new URL('reference/faults.md', import.meta.url)), 'utf8');
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];
 const able = Object.fromEntries(FAULT_KINDS.map((kind) => [kind, true])) as Able;
 

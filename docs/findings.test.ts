@@ -12,7 +12,7 @@ test(
   'the pictures are what the commands draw (npm run docs writes them)',
   { timeout: 120_000 },
   async () => {
-    const page = readFileSync(new URL('findings.md', import.meta.url), 'utf8');
+    const page = readFileSync(new URL('reference/findings.md', import.meta.url), 'utf8');
     expect(await findingsDoc()).toBe(page);
     for (const { id, bugs } of FINDINGS)
       for (const name of bugs) {

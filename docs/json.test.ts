@@ -14,7 +14,7 @@ afterAll(() => rm(dir, { recursive: true }));
 
 /** Fields named in the first column of the table that follows the line. */
 async function fieldsAfter(line: string): Promise<string[]> {
-  const page = await readFile(new URL('json.md', import.meta.url), 'utf8');
+  const page = await readFile(new URL('reference/json.md', import.meta.url), 'utf8');
   const [, table = ''] = page.slice(page.indexOf(line)).split('\n\n');
   return table.split('\n').flatMap((row) => {
     const [, first = ''] = row.split('|');

@@ -5,7 +5,7 @@ import { MODEL_NAMES } from '../src/checkers/models/models.ts';
 import { actedBlocks, filled } from './fenced-blocks.ts';
 import { exampleFile } from './write.ts';
 
-const page = readFileSync(new URL('library.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('reference/library.md', import.meta.url), 'utf8');
 
 test('the examples of the page are the files that our tests run (npm run docs writes them)', () => {
   expect(page).toBe(filled(page, exampleFile));

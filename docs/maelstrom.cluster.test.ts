@@ -11,7 +11,7 @@ const place = mkdtempSync(join(tmpdir(), 'hermes-challenge-'));
 afterAll(() => rmSync(place, { recursive: true, force: true }));
 
 const START = fileURLToPath(new URL('../bin/dev.js', import.meta.url));
-const programs = actedBlocks(readFileSync(new URL('maelstrom.md', import.meta.url), 'utf8'));
+const programs = actedBlocks(readFileSync(new URL('guides/maelstrom.md', import.meta.url), 'utf8'));
 const run = (command: string, ...args: string[]): ReturnType<typeof spawnSync> =>
   spawnSync(command, args, { cwd: place, encoding: 'utf8' });
 const have = (command: string): boolean => run('sh', '-c', `command -v ${command}`).status === 0;

@@ -22,7 +22,7 @@ function sources(): [path: string, text: string][] {
 
 /** The first cell of a row, or a sentence that begins with the rule, as pages define them. */
 function defined(page: string): string[] {
-  const text = readFileSync(new URL(page, import.meta.url), 'utf8');
+  const text = readFileSync(new URL(`internals/${page}`, import.meta.url), 'utf8');
   return [...text.matchAll(/^\| (\S+) \||\b([A-Z]+-\d+\.\d+): /gm)].map(([, a, b]) => a ?? b ?? '');
 }
 

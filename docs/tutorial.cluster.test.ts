@@ -20,7 +20,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { actedBlocks } from './fenced-blocks.ts';
 
 const repo = fileURLToPath(new URL('..', import.meta.url));
-const blocks = actedBlocks(readFileSync(new URL('tutorial.md', import.meta.url), 'utf8'));
+const blocks = actedBlocks(readFileSync(new URL('guides/tutorial.md', import.meta.url), 'utf8'));
 
 /** Large or private to the clone: shared by a link, or not taken along. */
 const LINKED = ['node_modules', 'dist', 'oclif.manifest.json'];

@@ -33,7 +33,7 @@ export function exampleFile(path: string): string {
 
 /** The findings, their pictures drawn anew. */
 export async function findingsDoc(): Promise<string> {
-  return withDrawnBlocks(readFileSync(new URL('findings.md', import.meta.url), 'utf8'));
+  return withDrawnBlocks(readFileSync(new URL('reference/findings.md', import.meta.url), 'utf8'));
 }
 
 /** The planted bugs, with what `npm run bugs` found. */
@@ -44,12 +44,15 @@ export async function bugsDoc(): Promise<string> {
 }
 
 if (import.meta.main) {
-  const library = new URL('library.md', import.meta.url);
+  const library = new URL('reference/library.md', import.meta.url);
   writeFileSync(library, filled(readFileSync(library, 'utf8'), exampleFile));
-  writeFileSync(new URL('words.md', import.meta.url), wordsPage());
-  writeFileSync(new URL('bugs.md', import.meta.url), await bugsDoc());
-  writeFileSync(new URL('findings.md', import.meta.url), await findingsDoc());
-  const checkers = new URL('checkers.md', import.meta.url);
+  writeFileSync(new URL('reference/glossary.md', import.meta.url), wordsPage());
+  writeFileSync(new URL('reference/bugs.md', import.meta.url), await bugsDoc());
+  writeFileSync(new URL('reference/findings.md', import.meta.url), await findingsDoc());
+  const checkers = new URL('reference/checkers.md', import.meta.url);
   writeFileSync(checkers, withTables(readFileSync(checkers, 'utf8'), await builtInWorkloads()));
-  writeFileSync(new URL('commands.md', import.meta.url), commandsPage(await sourceConfig()));
+  writeFileSync(
+    new URL('reference/commands.md', import.meta.url),
+    commandsPage(await sourceConfig()),
+  );
 }
