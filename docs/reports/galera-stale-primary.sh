@@ -4,7 +4,7 @@
 #     sh galera-stale-primary.sh [control]
 #
 # Node 3 is cut off, nodes 1 and 2 commit three rows, and then both crash and restart. In the control run, node 3
-# restarts too. Needs mariadb-server, galera-4 and rsync, and must not run as root. Works in a new directory, on
+# catches up first. Needs mariadb-server, galera-4 and rsync, and must not run as root. Works in a new directory, on
 # ports 24211 to 24243. Exits with 1 if rows were lost.
 set -eu
 PATH=$PATH:/usr/sbin
@@ -67,15 +67,15 @@ for id in 2 3 4; do sql 1 "INSERT INTO shop.orders VALUES ($id)"; done
 rows='SET wsrep_sync_wait = 15; SELECT GROUP_CONCAT(id ORDER BY id) FROM shop.orders'
 echo "committed on nodes 1 and 2: $(sql 2 "$rows")"
 
+if [ "${1:-}" = control ]; then
+  signal CONT 3
+  await 1 wsrep_cluster_size 3
+  await 3 wsrep_local_state_comment Synced
+fi
 signal KILL 1
 signal KILL 2
 signal CONT 3
 await 3 wsrep_cluster_status non-Primary
-if [ "${1:-}" = control ]; then
-  signal KILL 3
-  wait
-  restart 3
-fi
 restart 1
 restart 2
 await 3 wsrep_local_state_comment Synced
