@@ -103,7 +103,7 @@ test('exits with 254 after a mistyped command, but runs the remaining lines', as
 
 test.each([
   [['repl', 'n7'], /has no node n7[\s\S]*n1, n2, n3/],
-  [['repl', '--name', 'other'], /there is no cluster "other"[\s\S]*default/],
+  [['repl', '--name', 'other'], /no cluster named "other" is running[\s\S]*default/],
 ])('%j lists the available nodes', async (args, said) => {
   const { code, stderr } = await hermes(args);
   expect(code).toBe(254);

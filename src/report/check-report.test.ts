@@ -142,7 +142,7 @@ describe('a history file', () => {
       'no built-in model supports the operation "dance"',
     );
     await expect(checkArgument(file('none.jsonl'), options())).rejects.toThrow(
-      'no history is called',
+      'cannot find the history',
     );
   });
 });

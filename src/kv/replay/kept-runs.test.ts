@@ -50,7 +50,7 @@ test('nothing is removed without a wish, by a wrong one, or from elsewhere', asy
   await expect(chooseKept(store, [], { olderThan: '7 days' })).rejects.toThrow('is no time');
   await expect(chooseKept(store, ['2'], { keep: 1 })).rejects.toThrow('at once');
   const example = 'histories/examples/valid.jsonl';
-  await expect(chooseKept(store, [example], {})).rejects.toThrow('is no run in');
+  await expect(chooseKept(store, [example], {})).rejects.toThrow('are no runs in');
 });
 
 test('a run that goes on stays', async () => {
