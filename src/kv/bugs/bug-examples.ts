@@ -1,4 +1,4 @@
-/** Where a planted bug can be seen step by step: its named trace, and its shrunk steps. */
+/** Finds the step-by-step examples of an injectable bug: its named trace and its shrunk schedule. */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { packageRoot } from '../../harness/runner/build-info.ts';
@@ -6,10 +6,10 @@ import type { ListedBug } from './bug-list.ts';
 import type { BugExamples } from './bug-page.ts';
 import { isTraceName } from '../replay/named-trace.ts';
 
-/** Shrunk steps of simulated runs, as `M1-name.txt`. */
+/** The directory of shrunk schedules from simulated runs, with file names such as `M1-name.txt`. */
 const FOUND = 'src/kv/sim/found';
 
-/** For each bug the command and the link that show it, in Markdown for a page in `docs/`. */
+/** Returns the command and the link that demonstrate each bug, as Markdown for a page in `docs/`. */
 export async function bugExamples(bugs: readonly ListedBug[]): Promise<BugExamples> {
   const files = await readdir(join(await packageRoot(), FOUND));
   const examples = bugs.map(async ({ zoo, name }) => {

@@ -1,4 +1,4 @@
-/** The planted bugs of all protocols, as `hermes bugs` shows them. */
+/** The injectable bugs of all protocols, as `hermes bugs` lists them. */
 import type { BugInfo } from '../protocols/bug-info.ts';
 import type { BugNeeds } from '../../harness/subject.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
@@ -10,15 +10,15 @@ export interface ListedBug extends Pick<
   'name' | 'zoo' | 'breaks' | 'anomaly' | 'smallest'
 > {
   readonly protocol: string;
-  /** Configuration of `hermes explore` that shows it; absent: none does. */
+  /** The `hermes explore` configuration that exposes the bug, if there is one. */
   readonly explore?: string;
-  /** Flags that a run on real processes needs to show it; '': none. */
+  /** The flags that a run on real processes needs to expose the bug, or an empty string. */
   readonly needs: string;
-  /** Why a world cannot show the bug. The worlds that are left out can. */
+  /** The reason why the bug cannot be exposed, for each test method that cannot expose it. */
   readonly cannot: Readonly<Partial<Record<'explore' | 'sim' | 'real', string>>>;
 }
 
-/** In the order of the protocols and of their tables. */
+/** Lists the bugs by protocol, in the order of each protocol's bug table. */
 export function bugList(): ListedBug[] {
   return PROTOCOL_NAMES.flatMap((protocol) =>
     (loadProtocol(protocol)?.bugs ?? []).map((bug) => {
@@ -35,7 +35,7 @@ function reasons({ explore, sim, run }: BugInfo): ListedBug['cannot'] {
   return given({ explore: unexplored, sim: sim?.cannot, real: run?.cannot });
 }
 
-/** The flags as they would be typed. */
+/** Formats the required settings as command-line flags. */
 function flagsOf(run: BugNeeds = {}): string {
   return NEEDED.flatMap((name) =>
     run[name] === undefined ? [] : [`--${FLAGS[name]} ${run[name]}`],
@@ -47,32 +47,34 @@ const NEEDED = [
   ...(['concurrency', 'ops', 'timeLimitS', 'timeScale'] as const),
 ];
 
-/** Names of the worlds in texts for people. */
+/** The display names of the test methods. */
 export const WORLD_NAMES = {
-  explore: 'by exploring',
+  explore: 'by model checking',
   sim: 'in simulation',
   real: 'on real replicas',
 } as const;
 
-/** A paragraph for each bug, and a command to try. */
+/** Formats one paragraph per bug, followed by an example command. */
 export function bugLines(bugs: readonly ListedBug[]): string[] {
   const [first] = bugs.filter(({ cannot }) => cannot.real === undefined);
   const paragraphs = bugs.flatMap(({ name, zoo, protocol, breaks, anomaly, ...bug }) => [
     `${zoo.padEnd(4)} ${name}  (${protocol})`,
     `     ${breaks}`,
-    `     must cause: ${anomaly}`,
-    `     smallest known: ${bug.smallest}`,
+    `     expected anomaly: ${anomaly}`,
+    `     smallest known example: ${bug.smallest}`,
     ...(bug.explore === undefined
       ? []
       : [`     hermes explore --config ${bug.explore} --bug ${zoo}`]),
-    ...worlds(bug.cannot).map(([world, why]) => `     not ${WORLD_NAMES[world]}: ${why}`),
+    ...worlds(bug.cannot).map(
+      ([world, why]) => `     not detectable ${WORLD_NAMES[world]}: ${why}`,
+    ),
   ]);
   return first === undefined
     ? paragraphs
     : [...paragraphs, '', `try  hermes fuzz --bug ${first.name}`];
 }
 
-/** The worlds that cannot show a bug, each with the reason. */
+/** Returns the test methods that cannot expose a bug, each with the reason. */
 export function worlds(cannot: ListedBug['cannot']): [keyof ListedBug['cannot'], string][] {
   return Object.entries(cannot) as [keyof ListedBug['cannot'], string][];
 }

@@ -4,7 +4,7 @@ import { bugsDoc } from '../../../docs/write.ts';
 import { bugLines, bugList, worlds } from './bug-list.ts';
 import { bugsPage } from './bug-page.ts';
 
-test('docs/reference/bugs.md is the table (npm run docs writes it)', async () => {
+test('docs/reference/bugs.md matches the generated table', async () => {
   const page = readFileSync(new URL('../../../docs/reference/bugs.md', import.meta.url), 'utf8');
   expect(page).toBe(await bugsDoc());
 });
@@ -20,7 +20,7 @@ const ONE = {
 };
 const TWO = { ...BASE, name: 'two', zoo: 'M2', needs: '', cannot: { explore: 'no', real: 'luck' } };
 
-test('every bug says how it is caught in each world, or why it is not', () => {
+test('records for every bug how each method detects it, or why it cannot', () => {
   const found = { effort: 1234, seconds: 0.21, broke: 'I1' };
   const page = bugsPage(
     [ONE, TWO],
@@ -39,16 +39,18 @@ test('every bug says how it is caught in each world, or why it is not', () => {
   );
   expect(page).toContain('| M1 | `one` | a \\| b | wrong | 1 node |');
   const one =
-    '`3-w1`: 1,234 states, 3 steps, 0.2 s: I1 | 1 seed, 0.2 s: I1 | not in 9 seeds | not tried |  |';
+    '`3-w1`: 1,234 states, 3 steps, 0.2 s: I1 | 1 seed, 0.2 s: I1 | not found in 9 seeds | not tried |  |';
   expect(page).toContain(`| M1 | ${one}`);
   expect(page).toContain(
-    '| M2 | – | not in 3 seeds | not tried | 2 runs, 12 s: I1 | `hermes replay M2` |',
+    '| M2 | – | not found in 3 seeds | not tried | 2 runs, 12 s: I1 | `hermes replay M2` |',
   );
   expect(page).toContain('| M1 | `--nemesis kill` |');
-  expect(page).toContain('- M2 by exploring: no\n- M2 in simulation and on real replicas: luck\n');
+  expect(page).toContain(
+    '- M2 by model checking: no\n- M2 in simulation and on real replicas: luck\n',
+  );
 });
 
-test('hermes bugs: a paragraph each, and a line to try', () => {
+test('hermes bugs prints one paragraph per bug and an example command', () => {
   const bugs = bugList();
   const lines = bugLines(bugs);
   for (const { name, cannot, explore, zoo } of bugs) {

@@ -8,7 +8,7 @@ import { findingArguments } from './finding-arguments.ts';
 const dir = testFolder();
 afterEach(() => void vi.unstubAllEnvs());
 
-test('a quoted path stays one argument', async () => {
+test('keeps a quoted path as one argument', async () => {
   const path = "/home/o'neil/my files/nemesis.js";
   expect(await findingArguments(`--nemesis ${shellWord(path)}`)).toEqual(['--nemesis', path]);
 });
@@ -16,7 +16,7 @@ test('a quoted path stays one argument', async () => {
 test.each([
   ['3.6.14', '--arg=--experimental-compaction-batch-limit=1'],
   ['3.7.1', '--arg=--compaction-batch-limit=1'],
-])('etcd %s gets %s', async (version, flag) => {
+])('passes etcd %s the flag %s', async (version, flag) => {
   writeFileSync(join(dir, 'etcd'), `#!/bin/sh\necho etcd Version: ${version}\n`, { mode: 0o755 });
   vi.stubEnv('PATH', `${dir}${delimiter}${process.env['PATH']}`);
   const line = '--target etcd --arg=--experimental-compaction-batch-limit=1';

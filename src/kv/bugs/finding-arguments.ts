@@ -1,9 +1,9 @@
-/** Turns the command line of a finding into arguments for the programs that are installed here. */
+/** Converts the command line of a finding into arguments for the locally installed programs. */
 import { etcdSetting } from '../../../targets/etcd/flags.ts';
 import { chosenBuild } from '../../harness/target/find-program.ts';
 import { loadTarget } from '../../harness/plan/user-modules.ts';
 
-/** The line may contain words that `shellWord` has quoted. Throws a `UserError` if it needs etcd and none is found. */
+/** The line may contain shell-quoted words. Throws a `UserError` if it requires etcd and etcd is not installed. */
 export async function findingArguments(line: string): Promise<readonly string[]> {
   const words = (line.match(/(?:'[^']*'|\\'|\S)+/g) ?? []).map((word) =>
     word.replaceAll(/'([^']*)'|\\(')/g, '$1$2'),

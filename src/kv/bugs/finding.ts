@@ -1,23 +1,23 @@
-/** A published anomaly, and the runs that show it. */
+/** A published anomaly and the runs that reproduce it. */
 export interface Finding {
   readonly name: string;
-  /** The version that was measured. */
+  /** The system and version that were tested. */
   readonly system: string;
-  /** What the system promises, or what users may take it to promise. */
+  /** The guarantee that the system gives, or that users may assume it gives. */
   readonly promise: string;
   readonly seen: string;
-  /** The type of anomaly that shows it; absent: any does. */
+  /** The anomaly type that confirms the finding. By default, any type does. */
   readonly anomaly?: string;
   readonly source: string;
-  /** The command that takes `run` and `holds` as its arguments; absent: `fuzz`. */
+  /** The command that takes `run` and `holds` as its arguments. The default is `fuzz`. */
   readonly by?: 'replay' | 'explore';
   readonly run: string;
   readonly holds: string;
-  /** In how many runs it showed, seeds 1, 2, …, with three nodes on two cores; absent: nobody counted. */
+  /** How often the finding was reproduced with seeds 1, 2, … on three nodes and two cores, if that was measured. */
   readonly found?: string;
 }
 
-/** What came of a run, whatever made it. */
+/** The part of a verdict that `fuzz`, `replay` and `explore` have in common. */
 export interface Judged {
   readonly valid: boolean | 'unknown';
   readonly anomalies?: readonly { readonly type: string }[];

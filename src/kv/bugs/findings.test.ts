@@ -1,4 +1,4 @@
-/** What `hermes findings` shows of installed systems is judged here from recorded runs: the same verdict everywhere. */
+/** Checks the findings against recorded runs, so that the verdicts do not depend on which systems are installed. */
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
@@ -26,12 +26,12 @@ test.each(OF_SYSTEMS)('$name', ({ name, anomaly }) => {
   );
 });
 
-test('the histories in histories/found', () => {
+test('the recorded histories in histories/found', () => {
   expect(anomaliesOf('found/postgres-serializable')).toEqual(['G2-item']);
   expect(anomaliesOf('found/zookeeper-lost-writes')).toEqual(['nonlinearizable']);
 });
 
-test('zookeeper-lost-writes names its nemesis, which fits two rounds into the time limit', async () => {
+test('zookeeper-lost-writes uses a nemesis that fits two rounds into the time limit', async () => {
   const args = await findingArguments(findingNamed('zookeeper-lost-writes').run);
   const flag = (name: string): string => args[args.indexOf(name) + 1] as string;
   expect((await loadNemesis(flag('--nemesis'))).value.name).toBe(logGap.name);

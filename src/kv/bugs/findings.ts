@@ -1,6 +1,6 @@
 /**
- * Published anomalies of unmodified systems, and published mistakes of protocols. `run` shows the anomaly; `holds` is
- * the same run with a mode or setting that prevents it. Flags are those of `hermes fuzz`.
+ * Published anomalies of unmodified systems, and published protocol bugs. `run` reproduces the anomaly; `holds` is the
+ * same run with a mode or setting that prevents it. The flags are those of `hermes fuzz`.
  */
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -13,16 +13,17 @@ import { PROTOCOL_FINDINGS } from './protocol-findings.ts';
 
 const STALE = '--expect linearizable --workload register';
 /**
- * Mostly reads: a write to a leader that was cut off blocks its client, and some must still ask it after the election.
+ * The mix is mostly reads because a write to a partitioned leader blocks its client, and some clients must still query
+ * that leader after the election.
  */
 const LEADER_LOST =
   '--keys 2 --mix read=95,write=5 --concurrency 15 --rate 100 --time-limit 12 --nemesis partition:leader';
 const TRANSACTIONS = '--workload list-append --ops 1000 --nemesis none';
-/** Without the second flag less than a second is lost, and now and then nothing. */
+/** Without the longer flush interval, less than a second of writes is lost, and sometimes none. */
 const ALL_KILLED =
   '--arg=--innodb-flush-log-at-timeout=60 --workload set --rate 100 --time-limit 6 --nemesis kill:all';
 
-/** Progress notifications are switched off, because they have a bug of their own. */
+/** Progress notifications are disabled because they have a separate bug. */
 const CHANGES_ALONE =
   '--target etcd --workload watch --arg=--experimental-watch-progress-notify-interval=1h';
 const LEFT_BEHIND =
@@ -41,7 +42,7 @@ export const FINDINGS: readonly Finding[] = [
     name: 'etcd-stale-reads',
     system: 'etcd 3.4.23',
     promise: 'serializable reads may be stale; linearizable reads, the default, may not',
-    seen: 'reads return what was overwritten before they began',
+    seen: 'reads return values that were overwritten before the read began',
     source: 'https://etcd.io/docs/v3.5/learning/api_guarantees/',
     run: `--target etcd --mode serializable ${STALE} ${LEADER_LOST}`,
     holds: `--target etcd --mode linearizable ${STALE} ${LEADER_LOST}`,
@@ -50,7 +51,7 @@ export const FINDINGS: readonly Finding[] = [
   {
     name: 'etcd-lock',
     system: 'etcd 3.4.23',
-    promise: 'a lock, held as long as a lease is kept alive',
+    promise: 'a lock is held exclusively while its lease is kept alive',
     seen: 'two clients hold the same lock; locks with fencing tokens stay linearizable',
     source: 'https://jepsen.io/analyses/etcd-3.4.3',
     run: '--target etcd --workload lock --keys 10 --ops-per-key 0 --concurrency 20 --time-limit 20 --nemesis partition:one',
@@ -94,7 +95,7 @@ export const FINDINGS: readonly Finding[] = [
   {
     name: 'etcd-revision-twice',
     system: 'etcd 3.4.23',
-    promise: 'each change has a revision of its own, higher than all before',
+    promise: 'each change has a unique revision, higher than all earlier ones',
     seen: 'members that are killed just after compacting a deletion reuse its revision for the next change; without compaction they do not',
     anomaly: 'different-event',
     source: 'https://github.com/etcd-io/etcd/issues/17780',
@@ -106,7 +107,7 @@ export const FINDINGS: readonly Finding[] = [
     name: 'zookeeper-stale-reads',
     system: 'ZooKeeper 3.8.0',
     promise: 'reads may be stale, unless a write precedes them',
-    seen: 'reads return what was overwritten before they began',
+    seen: 'reads return values that were overwritten before the read began',
     source:
       'https://zookeeper.apache.org/doc/r3.10.0/developer/programmers-guide/consistency-guarantees/',
     run: `--target zookeeper --mode local ${STALE} --keys 2 --mix read=80,write=20 --concurrency 20 --ops 10000 --nemesis none`,
@@ -137,7 +138,7 @@ export const FINDINGS: readonly Finding[] = [
   {
     name: 'redis-wait',
     system: 'Redis 7.0.15 with Sentinel',
-    promise: 'WAIT: a replica has the write, too',
+    promise: 'WAIT confirms that a replica has received the write',
     seen: 'values that were read are still lost in a failover',
     source: 'https://aphyr.com/posts/307-call-me-maybe-redis-redux',
     run: '--target redis --mode wait --workload set --rate 200 --time-limit 12 --nemesis partition:leader',
@@ -147,7 +148,7 @@ export const FINDINGS: readonly Finding[] = [
   {
     name: 'postgres-write-skew',
     system: 'PostgreSQL 15',
-    promise: 'REPEATABLE READ, which is snapshot isolation here',
+    promise: 'REPEATABLE READ provides snapshot isolation',
     seen: 'write skew: two transactions each read what the other one writes',
     source: 'https://jepsen.io/analyses/postgresql-12.3',
     run: `--target postgres --mode repeatable-read --expect serializable ${TRANSACTIONS}`,
@@ -157,8 +158,8 @@ export const FINDINGS: readonly Finding[] = [
   {
     name: 'postgres-stale-standby',
     system: 'PostgreSQL 15',
-    promise: 'standbys that follow the primary',
-    seen: 'they answer with what was overwritten before; the primary does not',
+    promise: 'standbys replicate the primary',
+    seen: 'standbys return stale values; the primary does not',
     source: 'https://jepsen.io/analyses/amazon-rds-for-postgresql-17.4',
     run: `--target postgres --mode standby ${STALE} --ops 3000 --nemesis none`,
     holds: `--target postgres --mode repeatable-read ${STALE} --ops 3000 --nemesis none`,
@@ -178,7 +179,7 @@ export const FINDINGS: readonly Finding[] = [
   {
     name: 'mariadb-lost-update',
     system: 'MariaDB 10.11',
-    promise: 'REPEATABLE READ, its default',
+    promise: 'REPEATABLE READ, the default isolation level',
     seen: 'updates are lost, and reads change within a transaction',
     source: 'https://jepsen.io/analyses/mysql-8.0.34',
     run: `--target mariadb --mode repeatable-read --expect repeatable-read ${TRANSACTIONS}`,
@@ -199,8 +200,8 @@ export const FINDINGS: readonly Finding[] = [
     name: 'galera-lost-transactions',
     system: 'MariaDB 10.11 with Galera 26.4',
     promise:
-      'committed transactions stay since all nodes have them, whether or not each flushes its log',
-    seen: 'with innodb_flush_log_at_trx_commit=0 some are gone once all nodes were killed at once; not with 1',
+      'committed transactions are durable because all nodes have them, whether or not each node flushes its log',
+    seen: 'with innodb_flush_log_at_trx_commit=0, some are lost when all nodes are killed at once; with 1, none are',
     source: 'https://jepsen.io/blog/2026-03-16-mariadb-galera-cluster-12.1.2',
     run: `--target galera --arg=--innodb-flush-log-at-trx-commit=0 ${ALL_KILLED}`,
     holds: `--target galera --arg=--innodb-flush-log-at-trx-commit=1 ${ALL_KILLED}`,
@@ -215,12 +216,12 @@ export function findingNamed(name: string): Finding {
   if (found !== undefined) return found;
   const names = FINDINGS.map((finding) => finding.name);
   throw new UserError(
-    `there is no finding "${name}".`,
-    `${didYouMean(name, names)}There are: ${names.join(', ')}.`,
+    `Unknown finding "${name}".`,
+    `${didYouMean(name, names)}Available findings: ${names.join(', ')}.`,
   );
 }
 
-/** A system may have several mistakes that show in the same run. */
+/** Checks the anomaly type as well, because several bugs of a system may appear in the same run. */
 export function isShown({ anomaly }: Finding, { valid, anomalies = [] }: Judged): boolean {
   return (
     valid === false && (anomaly === undefined || anomalies.some(({ type }) => type === anomaly))
@@ -230,7 +231,7 @@ export function isShown({ anomaly }: Finding, { valid, anomalies = [] }: Judged)
 const WIDTH = 88;
 
 export function findingLines(findings: readonly Finding[]): readonly string[] {
-  return findings.flatMap(({ name, system, promise, seen, source, found = 'not counted' }) => [
+  return findings.flatMap(({ name, system, promise, seen, source, found = 'not measured' }) => [
     name,
     ...Object.entries({ system, promise, seen, found, source }).flatMap(([what, text]) =>
       wrap(text, WIDTH - 12).map((line, i) => `  ${(i === 0 ? what : '').padEnd(10)}${line}`),

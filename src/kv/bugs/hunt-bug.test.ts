@@ -1,6 +1,6 @@
 /**
- * The cheap rows of docs/reference/bugs.md: bugs that a small exploration, or a few simulated runs, must show on every
- * change; and the same exploration finds nothing where the bug is not planted.
+ * Checks the inexpensive rows of docs/reference/bugs.md: bugs that a small exploration or a few simulated runs must detect. The
+ * same exploration must find nothing when the bug is not injected.
  */
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
@@ -26,7 +26,7 @@ const CHEAP_STATES = 25_000;
 const CHEAP_SEEDS = 2;
 const { bugs } = hermes;
 
-test('every bug is caught in some world, or by a script that goes straight to it', async () => {
+test('every bug is detected by at least one method or by a dedicated script', async () => {
   const examples = await bugExamples(bugList());
   for (const { zoo } of bugs) {
     const found = WORLDS.filter((world) => caught(zoo, world) !== undefined);
@@ -41,12 +41,12 @@ const explored = bugs.filter(
 describe.each(explored)('$zoo $name', (bug) => {
   const before = caught(bug.zoo, 'explore') as Catch;
 
-  test('is found by exploring, as the table says', { timeout: 60_000 }, async () => {
+  test('is detected by model checking, as the table states', { timeout: 60_000 }, async () => {
     const found = await huntExplored(bug, { states: CHEAP_STATES });
     expect(found?.broke).toBe(before.broke);
   });
 
-  test('does no harm when it is not planted', { timeout: 60_000 }, async () => {
+  test('causes no violation when it is not injected', { timeout: 60_000 }, async () => {
     const bounds = parseConfiguration(bug.explore as string, hermes)!;
     const options = { ...bounds.options, ...bug.options };
     const limits = { states: Math.min(before.effort, 1000) };
@@ -54,10 +54,10 @@ describe.each(explored)('$zoo $name', (bug) => {
   });
 });
 
-/** Which seed shows a bug changes with everything that draws from it: a few more are tried. */
+/** The seed that exposes a bug changes whenever the use of the PRNG changes, so a few extra seeds are tried. */
 const simulated = bugs.filter(({ zoo }) => (caught(zoo, 'sim')?.effort ?? Infinity) <= CHEAP_SEEDS);
 
-test.each(simulated)('$zoo $name is found by simulating', { timeout: 90_000 }, async (bug) => {
+test.each(simulated)('$zoo $name is detected in simulation', { timeout: 90_000 }, async (bug) => {
   const limits = { seeds: 10 * CHEAP_SEEDS, seconds: 80, invariants: true };
   expect(await huntSimulated(bug, limits)).toHaveProperty('effort');
 });

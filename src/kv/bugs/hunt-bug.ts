@@ -1,4 +1,4 @@
-/** Searches for a planted bug in the two fast ways: all states of a small configuration, and simulated runs. */
+/** Searches for an injected bug with the two fast methods: model checking a small configuration, and simulation. */
 import { explore } from '../explore/explore.ts';
 import { parseConfiguration } from '../explore/configurations.ts';
 import { modelOf } from '../explore/model-of.ts';
@@ -10,27 +10,29 @@ import type { PlanRequest } from '../../harness/plan/plan-request.ts';
 import { simulatePlan } from '../simulate/simulate-plan.ts';
 import { prepareTest } from '../../harness/plan/test-setup.ts';
 
-/** What it took to find a bug. */
+/** The effort that it took to detect a bug. */
 export interface Catch {
-  /** Number of states, seeds or runs. */
+  /** The number of states, seeds or runs. */
   readonly effort: number;
   readonly seconds: number;
-  /** What was wrong: an invariant, or an anomaly of the history. */
+  /** The violated invariant, or the anomaly found in the history. */
   readonly broke: string;
-  /** Explored: steps of the shortest way there. */
+  /** The length of the shortest counterexample, for model checking only. */
   readonly steps?: number;
 }
 
-/** Where bugs are caught; `clients`: simulated, by the clients' history alone. */
+/** The detection methods. `clients` is simulation without invariants, where only the history is checked. */
 export const WORLDS = ['explore', 'sim', 'clients', 'real'] as const;
 export type HuntingWorld = (typeof WORLDS)[number];
 
-/** For each world what it took to find the bug, or how many tries found nothing. */
+/** For each method, the effort to detect the bug or the number of unsuccessful attempts. */
 export type Caught = Partial<
   Record<HuntingWorld, Catch | { readonly tried: number; readonly seconds: number }>
 >;
 
-/** Explores the bug's configuration, breadth first. Undefined: the bug has none, or no state was wrong. */
+/**
+ * Explores the bug's configuration breadth first. Returns undefined if it has none or no state violates an invariant.
+ */
 export async function huntExplored(
   bug: BugInfo,
   limits: { readonly states: number },
@@ -48,14 +50,14 @@ export async function huntExplored(
 }
 
 export interface SimulatedHunt {
-  /** Seeds 1 to this one are tried. */
+  /** The number of seeds to try, starting at 1. */
   readonly seeds: number;
   readonly seconds: number;
-  /** False: the clients' history alone must show it. */
+  /** Whether to check protocol invariants in addition to the history. */
   readonly invariants: boolean;
 }
 
-/** Simulated runs, seed after seed, until one is invalid or the time is over. */
+/** Simulates consecutive seeds until a run is invalid or the time limit is reached. */
 export async function huntSimulated(
   bug: BugInfo,
   { seeds, seconds, invariants }: SimulatedHunt,
@@ -74,7 +76,7 @@ export async function huntSimulated(
   return { tried: seeds, seconds: passed() };
 }
 
-/** Small runs with all kinds of faults, unless the bug needs something else. */
+/** Builds a request for short runs with all fault types, unless the bug requires other settings. */
 export function simulatedRequest({ name, sim }: BugInfo): PlanRequest {
   const { nemesis = 'swarm', ...needs } = sim ?? {};
   return {

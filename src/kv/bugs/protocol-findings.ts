@@ -1,10 +1,10 @@
 /**
- * Published mistakes of protocols and of their implementations. Nothing has to be installed: our own machines make
- * the mistake when one rule is switched off.
+ * Published bugs in protocols and their implementations. They need no installation, because the built-in protocols
+ * reproduce each one when a single rule is disabled.
  */
 import type { Finding } from './finding.ts';
 
-/** A named trace: `run` follows the published rule, `holds` the mended one. */
+/** Builds a finding from a named trace: `run` follows the published rule and `holds` follows the corrected one. */
 const stepByStep = (trace: string): Pick<Finding, 'by' | 'run' | 'holds'> => ({
   by: 'replay',
   run: `${trace} --rules published`,
@@ -17,27 +17,27 @@ const ZAB_READS = 'protocol=zab&nodes=3&seed=8&mode=';
 export const PROTOCOL_FINDINGS: readonly Finding[] = [
   {
     name: 'raft-members',
-    system: 'Raft, one member more or less at a time',
-    promise: 'one leader at a time',
-    seen: 'two majorities that do not meet, and two leaders: a new one changed the members before anything of its own term was committed',
+    system: 'Raft with single-server membership changes',
+    promise: 'at most one leader per term',
+    seen: 'disjoint majorities elect two leaders, because a new leader changed the configuration before committing an entry of its own term',
     source: 'https://github.com/baidu/braft/issues/182',
     ...stepByStep('R5'),
     found: 'always',
   },
   {
     name: 'raft-old-term',
-    system: 'Raft, figure 8 of the paper, as LogCabin had it',
-    promise: 'what is committed stays',
-    seen: 'an entry of an earlier term counts as committed once a majority has it, and is replaced by another one',
+    system: 'Raft, as implemented in LogCabin (Figure 8 of the paper)',
+    promise: 'committed entries are never lost',
+    seen: 'an entry of an earlier term is considered committed once a majority has it, and is later overwritten',
     source: 'https://github.com/logcabin/logcabin/issues/44',
     ...stepByStep('R1'),
     found: 'always',
   },
   {
     name: 'raft-read-index',
-    system: 'Raft, reads as etcd 3.1 had them',
-    promise: 'reads that see all that was done before',
-    seen: 'a new leader answers before anything of its own term is committed, and does not know yet what was done',
+    system: 'Raft with ReadIndex, as implemented in etcd 3.1',
+    promise: 'reads observe all writes that completed before them',
+    seen: 'a new leader serves a read before committing an entry of its own term, so its commit index is stale',
     source: 'https://github.com/etcd-io/etcd/issues/7331',
     by: 'explore',
     run: `${READ_INDEX} --bug read-before-first-commit`,
@@ -46,9 +46,9 @@ export const PROTOCOL_FINDINGS: readonly Finding[] = [
   },
   {
     name: 'zab-stale-reads',
-    system: "ZAB, with ZooKeeper's reads",
-    promise: 'reads of the server that was asked, which may be old',
-    seen: 'reads return what was overwritten before they began',
+    system: "ZAB with ZooKeeper's local reads",
+    promise: 'reads are served by the contacted server and may be stale',
+    seen: 'reads return values that were overwritten before the read began',
     source:
       'https://zookeeper.apache.org/doc/r3.10.0/developer/programmers-guide/consistency-guarantees/',
     by: 'replay',
@@ -58,18 +58,18 @@ export const PROTOCOL_FINDINGS: readonly Finding[] = [
   },
   {
     name: 'zab-epoch-first',
-    system: 'ZAB, as ZooKeeper 3.8 writes it down (ZOOKEEPER-4643)',
-    promise: 'what is committed stays',
-    seen: 'a follower that dies between epoch and history wins the next election, and cuts what was committed',
+    system: 'ZAB with the persistence order of ZooKeeper 3.8 (ZOOKEEPER-4643)',
+    promise: 'committed transactions are never lost',
+    seen: 'a follower that crashes after persisting the epoch but before the history wins the next election and truncates committed transactions',
     source: 'https://github.com/apache/zookeeper/pull/2028',
     ...stepByStep('Z2'),
     found: 'always',
   },
   {
     name: 'zab-ready-early',
-    system: 'ZAB, as ZooKeeper 3.8 answers (ZOOKEEPER-4646)',
-    promise: 'what is committed stays',
-    seen: 'followers say that they have the history of a new leader before it is on disk, and a power failure takes it',
+    system: 'ZAB with the NEWLEADER acknowledgement of ZooKeeper 3.8 (ZOOKEEPER-4646)',
+    promise: 'committed transactions are never lost',
+    seen: 'followers acknowledge the history of a new leader before it is on disk, and lose it in a power failure',
     source: 'https://github.com/apache/zookeeper/pull/1993',
     ...stepByStep('Z1'),
     found: 'always',

@@ -1,4 +1,4 @@
-/** Plain data with maps, bytes, bigints and `Infinity` in it as canonical bytes: equal data give equal bytes. */
+/** Serializes plain data, including maps, bytes, bigints and `Infinity`, so that equal data yields equal bytes. */
 
 import { base64Bytes, base64Text, utf8Bytes, utf8Text } from '../../base/encodings.ts';
 
@@ -7,7 +7,7 @@ export function toCanonical(data: unknown): Uint8Array {
   return utf8Bytes(canonicalText(data));
 }
 
-/** The same as text. */
+/** Returns the canonical form as text. */
 export function canonicalText(data: unknown): string {
   return JSON.stringify(data, tag);
 }

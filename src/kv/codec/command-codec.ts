@@ -1,8 +1,8 @@
-/** Commands and results of replicas in binary form, on top of `bytes.ts`: for saved states and traces. */
+/** Binary codecs for replica commands and results, used in saved states and traces. */
 import type { Reader, Writer } from '../../base/bytes.ts';
 import type { Command, ErrorCode, Result } from '../../base/operation.ts';
 
-/** The order is stored: add at the end. */
+/** The indexes are persisted, so new commands must be appended. */
 const COMMANDS = [
   'get',
   'set',
@@ -84,7 +84,7 @@ export function readResult(r: Reader): Result {
   }
 }
 
-/** For invalid bytes: readers do not throw but set `failed`, and the caller discards the result. */
+/** Marks the input as invalid. Readers set `failed` instead of throwing, and the caller discards the result. */
 function failed<T>(r: Reader, instead: T): T {
   r.failed = true;
   return instead;

@@ -1,4 +1,4 @@
-/** Lists and options in binary form, on top of `bytes.ts`. */
+/** Binary codecs for lists and optional values. */
 import type { Reader, Writer } from '../../base/bytes.ts';
 
 export function writeList<T>(
@@ -10,7 +10,7 @@ export function writeList<T>(
   for (const item of items) write(w, item);
 }
 
-/** At most `most` items; more than that, or a reader that failed, ends the list. */
+/** Reads a list of at most `maxLength` items. A longer list fails the reader, and a failed reader ends the list. */
 export function readList<T>(r: Reader, read: (r: Reader) => T, most = Infinity): T[] {
   const length = r.uint();
   if (length > most) r.failed = true;
@@ -33,7 +33,7 @@ export function readMaybe<T>(r: Reader, read: (r: Reader) => T): T | undefined {
   return r.bool() ? read(r) : undefined;
 }
 
-/** All that is left; undefined: there is more behind it, or less, or `read` threw. */
+/** Reads the rest of the input. Returns undefined if the input is too long or too short, or if `read` throws. */
 export function readWhole<T>(r: Reader, read: (r: Reader) => T): T | undefined {
   try {
     const found = read(r);

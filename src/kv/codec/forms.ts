@@ -1,6 +1,6 @@
 /**
- * Binary forms that are described once, for writing and for reading. What is written for every operation has a codec by
- * hand instead, which is faster.
+ * Declarative binary codecs, which describe a format once for both writing and reading. Messages that are written for
+ * every operation use faster hand-written codecs instead.
  */
 import type { Reader, Writer } from '../../base/bytes.ts';
 import { readList, readMaybe, writeList, writeMaybe } from './compound.ts';
@@ -16,7 +16,7 @@ export const INT32: Form<number> = { write: (w, x) => w.u32(x >>> 0), read: (r) 
 export const BOOL: Form<boolean> = { write: (w, x) => w.bool(x), read: (r) => r.bool() };
 export const LATIN1: Form<string> = { write: (w, x) => w.latin1(x), read: (r) => r.latin1() };
 
-/** Its state. */
+/** Encodes the state of a PRNG. */
 export const RANDOM: Form<Random> = {
   write(w, random) {
     for (const word of random.state()) w.u32(word >>> 0);
@@ -24,7 +24,7 @@ export const RANDOM: Form<Random> = {
   read: (r) => resumeRandom([r.u32(), r.u32(), r.u32(), r.u32()]),
 };
 
-/** One of these words, by its place among them. */
+/** Encodes one of the given strings as its index. */
 export function oneOf<W extends string>(...words: readonly [W, ...W[]]): Form<W> {
   return {
     write: (w, x) => w.u8(words.indexOf(x)),
@@ -36,7 +36,7 @@ export function oneOf<W extends string>(...words: readonly [W, ...W[]]): Form<W>
   };
 }
 
-/** An object: its fields in this order. */
+/** Encodes an object as its fields, in the order given. */
 export function struct<T extends object>(fields: { readonly [K in keyof T]: Form<T[K]> }): Form<T> {
   const names = Object.keys(fields) as (keyof T)[];
   const forms = names.map((name) => fields[name]) as Form<T[keyof T]>[];
@@ -52,7 +52,7 @@ export function struct<T extends object>(fields: { readonly [K in keyof T]: Form
   };
 }
 
-/** At most `most` items: more than that make the reader fail. */
+/** Encodes a list. Reading fails if it has more than `maxLength` items. */
 export function list<T>(item: Form<T>, most = Infinity): Form<T[]> {
   return {
     write: (w, x) => writeList(w, x, item.write),
@@ -67,13 +67,13 @@ export function optional<T>(form: Form<T>): Form<T | undefined> {
   };
 }
 
-/** The same bytes, for fields that hold null where there is nothing. */
+/** Uses the same encoding as `optional`, for fields that hold null instead of undefined. */
 export function nullable<T>(form: Form<T>): Form<T | null> {
   const { write, read } = optional(form);
   return { write: (w, x) => write(w, x ?? undefined), read: (r) => read(r) ?? null };
 }
 
-/** Sorted by key, so that equal maps have equal bytes. */
+/** Encodes a map sorted by key, so that equal maps have equal bytes. */
 export function map<K extends number | string, V>(key: Form<K>, value: Form<V>): Form<Map<K, V>> {
   const entries = list<[K, V]>({
     write(w, [k, v]) {
@@ -92,7 +92,7 @@ export function map<K extends number | string, V>(key: Form<K>, value: Form<V>):
   };
 }
 
-/** Sorted, as a map. */
+/** Encodes a set in sorted order, so that equal sets have equal bytes. */
 export function set<T extends number | string>(item: Form<T>): Form<Set<T>> {
   const items = list(item);
   return {

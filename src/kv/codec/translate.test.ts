@@ -13,24 +13,24 @@ const value = (text: string | null): Result => ({
 });
 const op = (f: string, v: Value = null): Op => ({ f, key: 3, value: v });
 
-describe('values on the wire', () => {
+describe('value encoding', () => {
   test.each([0, 1, -1, 42, 2 ** 53, -(2 ** 53), 'a', 'käse', '', { b64: '/w==' }])('%j', (v) => {
     expect(decodeValue(encodeValue(v, 0), plain)).toEqual(v);
   });
 
-  test('only the shortest decimal of an integer is an integer', () => {
+  test('decodes only canonical decimals as integers', () => {
     for (const text of ['01', '+1', '-0', '1.0', '1e3', '9007199254740993', ' 1', '--1'])
       expect(decodeValue(b(text), plain)).toBe(text);
   });
 
-  test('filler is added up to the length asked for, checked, and cut', () => {
+  test('pads values to the requested length and strips the padding', () => {
     const bytes = encodeValue(12345, 32);
     expect(bytes.length).toBe(32);
     expect(decodeValue(bytes, filled)).toBe(12345);
     expect(decodeValue(b('12345.xxx'), filled)).toBe('12345.xxx');
   });
 
-  test('integers survive any length of filler', () => {
+  test('round-trips integers with any amount of padding', () => {
     fc.assert(
       fc.property(fc.maxSafeInteger(), fc.nat(64), (n, valueBytes) => {
         expect(decodeValue(encodeValue(n, valueBytes), { ...plain, valueBytes })).toBe(n);
@@ -38,19 +38,19 @@ describe('values on the wire', () => {
     );
   });
 
-  test('an append key reads as the list of its elements', () => {
+  test('decodes an append key as a list of its elements', () => {
     expect(decodeValue(b('001002'), lists)).toEqual(['001', '002']);
     expect(decodeValue(null, lists)).toEqual([]);
     expect(decodeValue(b('0010'), lists)).toBe('0010');
   });
 
-  test('a list is no value that a replica can hold', () => {
+  test('rejects a list as a value', () => {
     expect(() => encodeValue([1], 0)).toThrow(TypeError);
   });
 });
 
 describe('operations', () => {
-  test('each becomes its command', () => {
+  test('translates each operation to its command', () => {
     expect(keyOf(3, plain)).toBe('k7:3');
     expect(commandOf(op('read'), plain)).toEqual({ f: 'get', key: 'k7:3' });
     expect(commandOf(op('write', 5), plain)).toEqual({ f: 'set', key: 'k7:3', value: b('5') });
@@ -70,7 +70,7 @@ describe('operations', () => {
     expect(() => commandOf(op('cas', 1), plain)).toThrow('[old, new]');
   });
 
-  test('each answer becomes its outcome', () => {
+  test('translates each result to its outcome', () => {
     expect(outcomeOf(op('read'), value('5'), plain)).toEqual({ type: 'ok', value: 5 });
     expect(outcomeOf(op('read'), value(null), plain)).toEqual({ type: 'ok', value: null });
     expect(outcomeOf(op('read'), value('001'), lists)).toEqual({ type: 'ok', value: ['001'] });

@@ -1,9 +1,9 @@
 /**
- * Translates between the two vocabularies: an `Op` into a replica's `Command`, and its `Result` into an `Outcome`.
+ * Translates an `Op` into a replica's `Command`, and the `Result` into an `Outcome`.
  *
- * Wire format of a value: the shortest decimal of an integer, or the bytes of a string. With `valueBytes`, `.` and
- * filler are added up to that length, and are removed when the value is read. A reply that is the shortest decimal of
- * an integer up to 2^53 is that integer.
+ * A value is encoded as the shortest decimal of an integer, or as the bytes of a string. With `valueBytes`, it is
+ * padded to that length with `.` and filler bytes, which are stripped when it is read. A response that is the shortest
+ * decimal of an integer up to 2^53 is decoded as that integer.
  */
 import { base64Bytes, base64Text, exactText, utf8Bytes } from '../../base/encodings.ts';
 import { allocate } from '../../base/memory.ts';
@@ -19,22 +19,22 @@ import type {
 import { outcomeOfError } from '../../base/outcomes.ts';
 
 export interface Wire {
-  /** Put before the number of each key. Each run has its own, so that it never sees values of earlier runs. */
+  /** The prefix of every key. It is unique to the run, so that a run never sees values from earlier runs. */
   readonly keyPrefix: string;
-  /** Width of the elements of append keys, in bytes; 0: no append keys. */
+  /** The width in bytes of each element of an append key, or 0 if the workload does not append. */
   readonly elementBytes: number;
-  /** True: elements are numbers, with leading zeros up to that width. */
+  /** Whether elements are numbers, padded to `elementBytes` with leading zeros. */
   readonly numbered?: boolean | undefined;
-  /** Length up to which written values are filled; 0: none. */
+  /** The length to which written values are padded, or 0 for no padding. */
   readonly valueBytes: number;
 }
 
-/** Redis key of a workload's key: `k<run>:<key>`. */
+/** Returns the Redis key for a workload key: `k<run>:<key>`. */
 export function keyOf(key: number | string, wire: Wire): Key {
   return `${wire.keyPrefix}${key}`;
 }
 
-/** The command that carries out an operation. Throws a `TypeError` on an operation no replica knows. */
+/** Returns the command that executes an operation. Throws a `TypeError` if the operation is not supported. */
 export function commandOf(op: Op, wire: Wire): StringCommand {
   const key = keyOf(op.key, wire);
   const bytes = (value: Value): Bytes => encodeValue(value, wire.valueBytes);
@@ -61,11 +61,11 @@ export function commandOf(op: Op, wire: Wire): StringCommand {
     case 'delete':
       return { f: 'delete', key };
     default:
-      throw new TypeError(`no command carries out the operation "${op.f}"`);
+      throw new TypeError(`Unsupported operation "${op.f}": no replica command implements it`);
   }
 }
 
-/** The outcome of an operation, from the replica's answer. */
+/** Converts the replica's result into the outcome of the operation. */
 export function outcomeOf(op: Op, result: Result, wire: Wire): Outcome {
   switch (result.type) {
     case 'error':
@@ -89,13 +89,12 @@ export function outcomeOf(op: Op, result: Result, wire: Wire): Outcome {
   }
 }
 
-/** Wire form of a value. */
 export function encodeValue(value: Value, valueBytes: number): Bytes {
   const text = typeof value === 'number' || typeof value === 'string' ? String(value) : undefined;
   if (text === undefined) {
     if (value !== null && typeof value === 'object' && 'b64' in value)
       return base64Bytes(value.b64);
-    throw new TypeError(`not a value that a replica can hold: ${JSON.stringify(value)}`);
+    throw new TypeError(`Unsupported value for a replica: ${JSON.stringify(value)}`);
   }
   const bytes = utf8Bytes(text);
   if (bytes.length >= valueBytes) return bytes;
@@ -110,7 +109,7 @@ function encodeElement(value: Value, { numbered, elementBytes }: Wire): Bytes {
   return encodeValue(short ? String(value).padStart(elementBytes, '0') : value, 0);
 }
 
-/** Reads a value from its wire format; for a read of an append key it is the list of elements. */
+/** Decodes a value. A read of an append key yields the list of its elements. */
 export function decodeValue(bytes: Bytes | null, wire: Wire, op?: Op): Value {
   const lists = wire.elementBytes > 0 && (op === undefined || op.f === 'read' || op.f === 'append');
   if (bytes === null) return lists ? [] : null;
@@ -148,5 +147,5 @@ function isShortestDecimal(text: string): boolean {
 function pair(value: Value): readonly [Value, Value] {
   if (Array.isArray(value) && value.length === 2)
     return value as unknown as readonly [Value, Value];
-  throw new TypeError(`a cas wants [old, new], not ${JSON.stringify(value)}`);
+  throw new TypeError(`Invalid cas value ${JSON.stringify(value)}: expected [old, new]`);
 }

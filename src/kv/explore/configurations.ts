@@ -1,13 +1,13 @@
 /**
- * Configurations by name. The name is the description: `3-w110-r001-rem1` is 3 nodes, one write each at the first two,
- * a read-modify-write at the third, one removal.
+ * Parses configuration names. For example, `3-w110-r001-rem1` means three nodes, one write at each of the first two, a
+ * read-modify-write at the third, and one removal.
  */
 import { type Bounds, PLAIN } from '../protocols/model/bounds.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 
 /**
- * The bounds that a name describes; undefined: it describes none. The name of an option of the protocol switches it on
- * (`-x1`). `-orphans`: only updates of removed writers are replayed.
+ * Returns the bounds that a name describes, or undefined if the name is invalid. The name of a protocol option enables
+ * that option (`-x1`). With `-orphans`, only updates of removed coordinators are replayed.
  */
 export function parseConfiguration(
   name: string,

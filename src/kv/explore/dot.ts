@@ -1,4 +1,4 @@
-/** The explored states as a graph for Graphviz. */
+/** Renders the explored states as a Graphviz graph. */
 import { nodeName } from '../../base/node-name.ts';
 import { UserError } from '../../base/user-error.ts';
 import { stepText } from './path-trace.ts';
@@ -7,13 +7,13 @@ import type { Space } from './space.ts';
 
 const MOST = 2000;
 
-/** Each state is a box with the keys at each node, each step an arrow. Throws a `UserError` if there are too many. */
+/** Draws each state as a box and each step as an arrow. Throws a `UserError` if there are too many states. */
 export function dotOf(search: Search): string {
   const { space, distinct } = search;
   if (distinct > MOST)
     throw new UserError(
-      `A graph of ${distinct} states cannot be read.`,
-      `At most ${MOST} are drawn: take a smaller configuration, or --max-states ${MOST}.`,
+      `Cannot draw a graph of ${distinct} states.`,
+      `The limit is ${MOST}: use a smaller configuration or --max-states ${MOST}.`,
     );
   const lines = ['digraph states {', '  node [shape=box fontname="monospace"]'];
   const wrong = search.end?.type === 'violation' ? search.end.state : -1;
@@ -30,7 +30,7 @@ export function dotOf(search: Search): string {
   return [...lines, '}', ''].join('\n');
 }
 
-/** `n1  V 2.0=a   2 under way to it`: a line for each node. */
+/** Formats one line per node, such as `n1  V 2.0=a   2 in flight to it`. */
 export function stateLines(space: Space, state: Uint32Array): string[] {
   return space.model.configs.map(({ self }) => {
     const post = state[self] as number;
@@ -44,7 +44,7 @@ export function stateLines(space: Space, state: Uint32Array): string[] {
     const { role, epoch } = space.model.protocol.machine.status(local.state, 0);
     const view = epoch === 1 && role === 'full' ? '' : `   ${role} in epoch ${epoch}`;
     const waiting = space.posts.letters(post).length;
-    return `${nodeName(self)}  ${keys.join('  ')}${view}${waiting === 0 ? '' : `   ${waiting} under way to it`}`;
+    return `${nodeName(self)}  ${keys.join('  ')}${view}${waiting === 0 ? '' : `   ${waiting} in flight to it`}`;
   });
 }
 

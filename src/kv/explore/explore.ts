@@ -1,4 +1,4 @@
-/** Runs an exploration, with progress and limits, and finds the path to a wrong state. */
+/** Runs an exploration with limits and progress reports, and builds the counterexample if there is a violation. */
 import { setImmediate } from 'node:timers/promises';
 import { getHeapStatistics } from 'node:v8';
 import type { ShownEvent } from '../../base/trace-event.ts';
@@ -11,25 +11,25 @@ import { Space, type StepTaken } from './space.ts';
 export interface ExploreOptions {
   readonly order?: Order;
   readonly limits?: Limits;
-  /** Seed of random walks. Default 1. */
+  /** The seed for random walks. The default is 1. */
   readonly seed?: number;
-  /** Aborted: it stops, and the verdict is unknown. */
+  /** Stops the exploration with an unknown verdict. */
   readonly signal?: AbortSignal;
-  /** Called about each second. */
+  /** Called about once per second. */
   readonly onProgress?: (search: Search, seconds: number) => void;
 }
 
-/** The path to a wrong state. */
+/** The path to a state that violates an invariant. */
 export interface Counterexample {
   readonly violation: Violation;
   readonly steps: readonly StepTaken[];
-  /** The steps as lines. */
+  /** One line of text per step. */
   readonly lines: readonly string[];
   readonly events: readonly ShownEvent[];
 }
 
 export interface Explored {
-  /** True: all states are right; `unknown`: not all were seen. */
+  /** The verdict, which is `unknown` if the search stopped before it visited every state. */
   readonly valid: boolean | 'unknown';
   readonly end: End | { readonly type: 'interrupted' };
   readonly search: Search;
@@ -37,12 +37,12 @@ export interface Explored {
   readonly counterexample?: Counterexample;
 }
 
-/** Number of states expanded between two looks at the clock. */
+/** The number of states to expand between checks of the clock. */
 const SLICE = 1000;
 
 /**
- * Explores a model until all states were seen, one is wrong, or a limit is reached. If the reduction left out states,
- * it then looks for a shorter path to a wrong state among all of them, unless they are too many.
+ * Explores a model until all states are visited, one violates an invariant, or a limit is reached. If the reduction
+ * skipped states, a second, bounded search without it looks for a shorter counterexample.
  */
 export async function explore(model: Model, options: ExploreOptions = {}): Promise<Explored> {
   const found = await run(model, options);
@@ -54,7 +54,7 @@ export async function explore(model: Model, options: ExploreOptions = {}): Promi
   return { ...found, counterexample: whole.counterexample ?? counterexample };
 }
 
-/** How many times more states may be explored to find a shorter counterexample. */
+/** The search for a shorter counterexample may visit this many times as many states as the first search. */
 const WHOLE = 4;
 
 async function run(model: Model, options: ExploreOptions): Promise<Explored> {
@@ -68,7 +68,7 @@ async function run(model: Model, options: ExploreOptions): Promise<Explored> {
   );
   let told = 0;
   while (!search.advance(SLICE) && options.signal?.aborted !== true) {
-    // Signals come between two turns of the event loop.
+    // Yield to the event loop so that signals can be delivered.
     await setImmediate();
     if (seconds() - told < 1) continue;
     told = seconds();
@@ -83,13 +83,13 @@ async function run(model: Model, options: ExploreOptions): Promise<Explored> {
     : common;
 }
 
-/** True: the process uses this much memory, or nearly all that the engine allows. */
+/** Reports whether the process has exceeded `bytes` or is close to V8's heap limit. */
 function isFull(bytes = Infinity): boolean {
   const { used_heap_size: used, heap_size_limit: most } = getHeapStatistics();
   return process.memoryUsage.rss() > bytes || used > 0.9 * most;
 }
 
-/** The path to a wrong state, without unnecessary steps. */
+/** Builds the path to a violating state and removes unnecessary steps. */
 export function counterexampleOf(
   search: Search,
   state: number,

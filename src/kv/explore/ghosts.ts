@@ -1,6 +1,6 @@
 /**
- * What is remembered along a path beside the nodes: the protocol's ghost, and what clients were told. Both are parts of
- * the explored state, and are numbered here.
+ * Interns the history variables of a path: the protocol's ghost state and the responses that clients received. Both are
+ * part of the explored state.
  */
 import { Interner } from './interner.ts';
 import { type PathState, PATH_START, follow } from './linearizable-path.ts';
@@ -10,12 +10,12 @@ import { PairMemo } from './pair-memo.ts';
 import { copyData, textOf } from './plain-data.ts';
 
 export interface Ghost {
-  /** Never changed. */
+  /** The protocol's ghost state, which must not be mutated. */
   readonly ghost: unknown;
   readonly path: PathState;
-  /** Why the answers to clients are not linearizable; undefined: they are. */
+  /** The reason why the responses are not linearizable, or undefined if they are. */
   readonly wrong: string | undefined;
-  /** How it was first reached; undefined: it is the initial one. */
+  /** The transition that first reached this state, or undefined for the initial state. */
   readonly born: { readonly before: number; readonly happenings: number } | undefined;
 }
 
@@ -35,7 +35,7 @@ export class Ghosts {
     this.#intern({ ghost, path: PATH_START, wrong: undefined, born: undefined });
   }
 
-  /** The ghost after a list of happenings. */
+  /** Returns the id of the ghost state that results from a list of observations. */
   step(ghost: number, happenings: number): number {
     const known = this.#steps.get(ghost, happenings);
     if (known >= 0) return known;

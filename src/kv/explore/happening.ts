@@ -1,4 +1,4 @@
-/** The events of a step that matter to ghosts and to the judgement of clients' answers, in order. */
+/** An event of a step that is relevant to ghost state or to the linearizability check. */
 import type { Bytes, Key, NodeId, Result } from '../../base/operation.ts';
 import type { ProtocolEvent } from '../protocols/machine.ts';
 
@@ -6,7 +6,7 @@ export type Happening =
   | { readonly what: 'event'; readonly node: NodeId; readonly event: ProtocolEvent }
   /** A client sends a request. */
   | { readonly what: 'invoked'; readonly id: number }
-  /** The request is answered. */
+  /** A client receives the response. */
   | { readonly what: 'told'; readonly id: number; readonly result: Result }
-  /** The key was read, which took no time. */
+  /** The explorer reads the key instantaneously. */
   | { readonly what: 'read'; readonly key: Key; readonly value: Bytes | null };

@@ -1,4 +1,4 @@
-/** Numbers the things of a list from 0, in the order in which their names first come. */
+/** Assigns consecutive ids to values, starting at 0, in the order in which their names first appear. */
 export class Interner<T> {
   readonly #things: T[];
   readonly #ids = new Map<string, number>();
@@ -7,7 +7,7 @@ export class Interner<T> {
     this.#things = things;
   }
 
-  /** The number of the thing with this name. If the name is new, `make` makes the thing. */
+  /** Returns the id for `name`, calling `make` to create the value if the name is new. */
   of(name: string, make: (id: number) => T): number {
     const known = this.#ids.get(name);
     if (known !== undefined) return known;

@@ -1,4 +1,4 @@
-/** The judge of what clients were told along a path. */
+/** Tests the incremental linearizability check along a path. */
 import { expect, test } from 'vitest';
 import type { Command } from '../../base/operation.ts';
 import type { Happening } from './happening.ts';
@@ -14,7 +14,10 @@ const REQUESTS = new Map<number, Command>([
   [5, { f: 'get', key: 'k' }],
 ]);
 
-/** `1` asks, `1.` is done, `3=a` is answered a, `1!` failed, `1?` is unknown, `>a` is read, `>` nothing. */
+/**
+ * Parses a history: `1` invokes, `1.` completes, `3=a` returns a, `1!` fails, `1?` is indeterminate, `>a` reads a, and
+ * `>` reads null.
+ */
 function history(text: string): readonly Happening[] {
   return text.split(' ').map((word): Happening => {
     const id = Number(word[0]);
@@ -65,6 +68,6 @@ test.each([
   '1 1. 4 4=',
   '1 4 4=a 5 5= 1.',
   '4 1 2 2. 4=c',
-])('%s is not', (text) => {
+])('%s is not linearizable', (text) => {
   expect(follow(PATH_START, history(text), REQUESTS)).toBeTypeOf('string');
 });

@@ -1,18 +1,18 @@
 /**
- * Judges along a path whether the answers to clients so far are linearizable: it keeps the set of registers that are
- * still possible, each with the operations that have taken effect in it.
+ * Checks incrementally along a path that the responses so far are linearizable. It maintains the set of possible
+ * register states, each with the operations that have taken effect in it.
  *
- * It does not depend on the protocol. Operations are blind writes and exchanges (write, answer the old value) of
- * different values, and reads, which keep the value. The reads that the explorer itself makes everywhere take no time.
- * An operation without an answer stays open.
+ * The check is independent of the protocol. Operations are blind writes and exchanges (which return the old value) of
+ * distinct values, and reads. The explorer's own probe reads are instantaneous. An operation without a response remains
+ * pending.
  */
 import type { Bytes, Command, Key, Result } from '../../base/operation.ts';
 import type { Requests } from '../protocols/model/model.ts';
 import type { Happening } from './happening.ts';
 
 /**
- * Canonical and immutable. For each key the possible registers: the value, which operations that are open or were just
- * answered have taken effect, and which value each of them replaced.
+ * The canonical, immutable checker state. For each key it lists the possible register states: the value, the pending or
+ * just completed operations that have taken effect, and the value that each of them replaced.
  */
 export interface PathState {
   readonly open: readonly number[];
@@ -21,7 +21,7 @@ export interface PathState {
 
 interface Register {
   readonly value: string | null;
-  /** Open operations that took effect, each with the value that it replaced. Ascending. */
+  /** The pending operations that took effect, in ascending order, each with the value that it replaced. */
   readonly done: readonly (readonly [op: number, old: string | null])[];
 }
 
@@ -29,7 +29,7 @@ const EMPTY: Register = { value: null, done: [] };
 
 export const PATH_START: PathState = { open: [], keys: {} };
 
-/** The state after these happenings, or a sentence that says why no order of the operations explains them. */
+/** Applies the observations. Returns the new state, or a message that explains why no linearization exists. */
 export function follow(
   before: PathState,
   happened: readonly Happening[],
@@ -57,7 +57,7 @@ function stepOf(s: PathState, one: Happening, requests: Requests): PathState | s
   }
 }
 
-/** Undefined: a read may return this value now; else why not. */
+/** Returns the reason why a read cannot return this value now, or undefined if it can. */
 export function mayRead(
   s: PathState,
   key: Key,
@@ -74,7 +74,8 @@ function read(s: PathState, key: Key, value: Bytes | null, requests: Requests): 
     s,
     key,
     reachable(s, key, requests).filter((register) => register.value === text),
-    () => `a read of ${key} returned ${text ?? 'nothing'}, which it cannot have held then`,
+    () =>
+      `a read of ${key} returned ${text ?? 'nothing'}, which the key could not have held at that time`,
   );
 }
 
@@ -89,7 +90,7 @@ function told(s: PathState, id: number, result: Result, requests: Requests): Pat
     return keep(closed, key, registersOf(s, key).map(without(id)), () => '');
   if (result.type === 'error' || result.type === 'mismatch') {
     const others = registersOf(s, key).filter(({ done }) => !done.some(([op]) => op === id));
-    return keep(closed, key, others, () => `operation ${id} failed, yet it took effect`);
+    return keep(closed, key, others, () => `operation ${id} failed but took effect`);
   }
   const old = result.type === 'value' ? textOf(result.value) : undefined;
   const within = reachable(s, key, requests).flatMap((register) => {
@@ -102,7 +103,7 @@ function told(s: PathState, id: number, result: Result, requests: Requests): Pat
     closed,
     key,
     within,
-    () => `operation ${id} was answered${answer}: no order of the operations explains it`,
+    () => `operation ${id} completed${answer}, which no linearization allows`,
   );
 }
 
@@ -127,7 +128,7 @@ function registersOf(s: PathState, key: Key): readonly Register[] {
   return s.keys[key] ?? [EMPTY];
 }
 
-/** All registers that open operations can lead to, in any order and number. */
+/** Returns all register states that are reachable by applying any pending operations in any order. */
 function reachable(s: PathState, key: Key, requests: Requests): readonly Register[] {
   const found = [...registersOf(s, key)];
   const seen = new Set(found.map((register) => JSON.stringify(register)));

@@ -1,6 +1,6 @@
 /**
- * The nodes, each by itself: all states that a node was seen in, numbered, and the effect of each input on them, which
- * the real machine computes once. Two states of a node are the same if their saved bytes and timers are.
+ * Interns the local states of each node and memoizes their transitions, so that the real state machine runs once per
+ * state and input. Two local states are equal if their saved bytes and timers are equal.
  */
 import type { Bytes, Command, NodeId, NodeRef, Result } from '../../base/operation.ts';
 import type { Input } from '../protocols/machine.ts';
@@ -10,27 +10,27 @@ import type { Model, NodeInput } from '../protocols/model/model.ts';
 import { textOf } from './plain-data.ts';
 import { FIRST_PROBE, type Kept, StepEffects } from './step-effects.ts';
 
-/** The step in which something was first seen. */
+/** The step in which a state or message first appeared. */
 export interface Born {
-  /** State of the node before the step; −1: it booted. */
+  /** The node's state before the step, or −1 if the step is its first boot. */
   readonly before: number;
   readonly node: NodeId;
   readonly input: number;
 }
 
-/** A node between two steps. */
+/** The state of a node between two steps. */
 export interface Local extends Kept {
   readonly node: NodeId;
-  /** Only looked at, never changed. */
+  /** The protocol state, which must not be mutated. */
   readonly state: unknown;
   readonly saved: Uint8Array;
-  /** The answer to each probe; undefined: none, or an error. */
+  /** The response to each probe read, or undefined if it is pending or failed. */
   readonly answers: readonly (Bytes | null | undefined)[];
-  /** The step that first led here. */
+  /** The step that first reached this state. */
   readonly born: Born;
-  /** The machine threw this in the step that led here. */
+  /** The error that the state machine threw in that step, if any. */
   readonly crash?: string;
-  /** For each input its transition + 2; 1: impossible; 0: not known yet. */
+  /** The memoized transitions by input: the transition id + 2, 1 if the input is disabled, or 0 if not yet computed. */
   row: Int32Array;
 }
 
@@ -39,42 +39,42 @@ export interface Letter {
   readonly message: unknown;
   readonly from: NodeRef;
   readonly to: NodeId;
-  /** Identifies it. */
+  /** The unique key under which the message is interned. */
   readonly name: string;
-  /** The step that first sent it; it was the `nth` message to its receiver. */
+  /** The step that first sent the message, in which it was the `nth` message to its receiver. */
   readonly born: Born & { readonly nth: number };
-  /** Name of a letter that makes this one superfluous. */
+  /** The name of a message that subsumes this one. */
   readonly stronger: string | undefined;
-  /** Its number among the receiver's inputs. */
+  /** The id of the message among the receiver's inputs. */
   readonly input: number;
 }
 
 export interface Transition {
   readonly next: number;
-  /** For each receiver the number of its list of letters; 0: none. Empty: nothing is sent. */
+  /** The id of the message list for each receiver, with 0 for no messages. It is empty if the step sends nothing. */
   readonly sends: readonly number[];
-  /** Number of its list of happenings. */
+  /** The id of the step's list of observations. */
   readonly happenings: number;
 }
 
-/** What happened in a step. */
+/** The observations of one step. */
 interface Happenings {
   readonly list: readonly Happening[];
-  /** The step in which this list was first seen; undefined: it is empty. */
+  /** The step in which this list first appeared, or undefined for the empty list. */
   readonly born: Born | undefined;
 }
 
 const BOOT: NodeInput = { name: 'boot', input: { kind: 'boot' } };
 
-/** What was appended reaches the disk. This may happen at any time after the step. */
-export const SYNC: NodeInput = { name: 'its disk has written', input: { kind: 'durable', lsn: 0 } };
+/** The input that makes appended records durable. It may occur at any time after the append. */
+export const SYNC: NodeInput = { name: 'syncs its disk', input: { kind: 'durable', lsn: 0 } };
 
 export class Machines {
   readonly model: Model;
   readonly locals: Local[] = [];
   readonly letters: Letter[] = [];
   readonly transitions: Transition[] = [];
-  /** Letters that are sent together to one receiver, in the order in which they are sent. */
+  /** The lists of messages that one step sends to one receiver, in sending order. */
   readonly lists: (readonly number[])[] = [];
   readonly happenings: Happenings[] = [];
   readonly inputs: readonly NodeInput[][];
@@ -92,22 +92,22 @@ export class Machines {
     this.listOf([]);
   }
 
-  /** The transition of a node that boots for the first time. */
+  /** Returns the transition of a node's first boot. */
   boot(node: NodeId): Transition {
     return this.#run({ before: -1, node, input: -1 }, undefined, BOOT) as Transition;
   }
 
-  /** Number of an input of a node. */
+  /** Returns the id of an input for a node. */
   inputOf(node: NodeId, input: NodeInput): number {
     return this.#inputIds[node]!.of(input.name, () => input);
   }
 
-  /** Number of a list of letters. */
+  /** Returns the id of a list of messages. */
   listOf(letters: readonly number[]): number {
     return this.#listIds.of(letters.join(), () => letters);
   }
 
-  /** Number of the transition; −1: the input is impossible here. */
+  /** Returns the id of the transition, or −1 if the input is disabled in this state. */
   step(local: number, input: number): number {
     const at = this.locals[local] as Local;
     if (input >= at.row.length) at.row = widened(at.row, input + 1);
@@ -154,7 +154,7 @@ export class Machines {
     }
   }
 
-  /** True: the step did not change the node, so its probes would have the same answers. */
+  /** Reports whether the step left the node unchanged, in which case its probes have the same responses. */
   #same(sink: StepEffects, state: unknown, before: Local): boolean {
     if (this.model.probes.length === 0) return true;
     this.model.abstraction.forget?.(state);
@@ -216,7 +216,7 @@ export class Machines {
     }
     const next = this.#local(born, sink, state, crash);
     const happenings = this.#happeningsOf(sink.happened, born);
-    // Receivers without letters are holes in the array.
+    // Receivers without messages are holes in the array.
     return { next, sends: Array.from(sends, (letters) => this.listOf(letters ?? [])), happenings };
   }
 
@@ -226,7 +226,7 @@ export class Machines {
       ? abstraction.messageIdentity(message, from, to)
       : textOf(message);
     if (identity === undefined) return undefined;
-    // A model's own identity includes the sender where it matters (a VAL of TLA+ has none).
+    // A model's custom identity includes the sender where it matters; a VAL in the TLA+ specification has none.
     const sender = abstraction.messageIdentity ? '' : `${from.id}/${from.inc}`;
     const link = `${sender}>${to}`;
     const name = `${link} ${identity}`;
@@ -271,7 +271,7 @@ export class Machines {
   }
 }
 
-/** The happenings of a probe that was answered at once: only that the value was read. Empty if it was refused. */
+/** Collapses a probe that completed immediately into a single read observation. A rejected probe yields nothing. */
 function answeredAtOnce(
   id: number,
   { key }: Command,

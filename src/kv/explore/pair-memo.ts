@@ -1,11 +1,13 @@
-/** A table from pairs of whole numbers below 2^32 to numbers, in one flat array. */
+/** A hash table from pairs of unsigned 32-bit integers to numbers, stored in one flat array. */
 export class PairMemo {
   #count = 0;
-  /** Three words for each entry: both numbers, and the value + 1 (0: free). The size is a power of two. */
+  /**
+   * Each entry has three words: the pair and the value + 1, where 0 marks a free slot. The capacity is a power of two.
+   */
   #entries = new Uint32Array(3 * 1024);
   #mask = 1023;
 
-  /** The value for a pair; −1: there is none. */
+  /** Returns the value for a pair, or −1 if it is absent. */
   get(a: number, b: number): number {
     return (this.#entries[this.#find(a, b) + 2] as number) - 1;
   }

@@ -1,4 +1,4 @@
-/** A path as trace events, to be drawn, and its steps as lines of text. */
+/** Converts a path into trace events for diagrams, and its steps into lines of text. */
 import { nodeName } from '../../base/node-name.ts';
 import type { ShownEvent } from '../../base/trace-event.ts';
 import type { NodeInput } from '../protocols/model/model.ts';
@@ -7,18 +7,18 @@ import type { Letter, Transition } from './machines.ts';
 import type { Move } from './posts.ts';
 import type { Space, StepTaken } from './space.ts';
 
-/** A step as a line: `n2 receives INV k0 2.0 ="a" from n1`. */
+/** Formats a step, for example `n2 receives INV k0 2.0 ="a" from n1`. */
 export function stepText(space: Space, step: StepTaken): string {
   if (step.by === 'environment') return step.choice.name;
   const node = nodeName(step.node);
   const letter = space.machines.letters[step.move.letter];
   if (letter === undefined) return `${node} ${inputOf(space, step.node, step.move).name}`;
   const what = `${space.model.protocol.show(letter.message)} from ${nodeName(letter.from.id)}`;
-  if (step.move.charge === 'loss') return `${node} never gets ${what}`;
-  return `${node} receives ${what}${step.move.charge === 'dup' ? ', which stays under way' : ''}`;
+  if (step.move.charge === 'loss') return `${node} never receives ${what}`;
+  return `${node} receives ${what}${step.move.charge === 'dup' ? ', and a duplicate stays in flight' : ''}`;
 }
 
-/** Events of a path; `at` is the number of the step, from 1. */
+/** Returns the events of a path. Their `at` is the step number, starting at 1. */
 export function traceOf(space: Space, steps: readonly StepTaken[]): ShownEvent[] {
   const writer = new PathTrace(space);
   let state = space.initial;
@@ -33,7 +33,7 @@ class PathTrace {
   readonly events: ShownEvent[] = [];
   readonly #space: Space;
   readonly #tracers: readonly Tracer[];
-  /** Names of the sends of each letter that are under way. In a network of type `set` they stay for ever. */
+  /** The ids of the in-flight sends of each message. In a `set` network they are never removed. */
   readonly #underWay = new Map<number, string[]>();
   #sends = 0;
 
@@ -73,7 +73,7 @@ class PathTrace {
     else this.#ordered(at, node, inputOf(this.#space, node, move).name);
   }
 
-  /** Only leases: the machine itself reports a view when it installs it. */
+  /** Records lease changes only, because the state machine itself reports a view when it installs it. */
   #ordered(at: number, node: number, name: string): void {
     if (name.includes('lease'))
       this.events.push({ type: 'lease', at, node: nodeName(node), held: name.includes('gets') });

@@ -1,7 +1,7 @@
-/** Turns the path to a state into single steps, and leaves out those that the final state does not need. */
+/** Expands the path to a state into single steps and removes those that are not needed to reach it. */
 import type { Space, StepTaken } from './space.ts';
 
-/** The steps between these states, each of which follows from the one before. */
+/** Returns the steps that connect a sequence of consecutive states. */
 export function stepsAlong(space: Space, states: readonly Uint32Array[]): StepTaken[] {
   const taken: StepTaken[] = [];
   let at: Uint32Array = space.initial;
@@ -9,7 +9,8 @@ export function stepsAlong(space: Space, states: readonly Uint32Array[]): StepTa
     const found = space
       .steps(at)
       .find(({ next }) => equal(space.canonical(space.settle(next)), wanted));
-    if (found === undefined) throw new Error('a state does not follow from the one before it');
+    if (found === undefined)
+      throw new Error('A state on the path is not a successor of the previous state');
     taken.push(found.step);
     at = found.next;
     for (let more = quiet(space, at); more !== undefined; more = quiet(space, at)) {
@@ -20,14 +21,14 @@ export function stepsAlong(space: Space, states: readonly Uint32Array[]): StepTa
   return taken;
 }
 
-/** A delivery that changes only what is under way. */
+/** Finds a delivery that changes only the set of in-flight messages. */
 function quiet(space: Space, state: Uint32Array): ReturnType<Space['steps']>[number] | undefined {
   const settled = space.settle(state);
   if (equal(settled, state)) return undefined;
   return space.steps(state).find(({ next }) => equal(space.settle(next), settled));
 }
 
-/** Leaves out steps, from the last to the first, as long as the final state stays wrong. */
+/** Removes steps, from last to first, as long as the final state still violates the invariant. */
 export function shortest(
   space: Space,
   steps: readonly StepTaken[],
@@ -42,7 +43,7 @@ export function shortest(
   return kept;
 }
 
-/** The state after these steps; undefined: one of them is not possible. */
+/** Returns the state after these steps, or undefined if one of them is disabled. */
 function endOf(space: Space, steps: readonly StepTaken[]): Uint32Array | undefined {
   let at: Uint32Array | undefined = space.initial;
   for (const step of steps) at = at && space.again(at, step);

@@ -1,9 +1,9 @@
 /**
- * Copies plain data with maps and bytes (ghosts, messages, events), and writes it as text, equal for equal data. Both
- * have to be fast: nothing here is called more often.
+ * Copies and serializes plain data with maps and bytes, such as ghost states, messages and events. These are the
+ * explorer's hottest functions.
  */
 
-/** A copy. Bytes are shared, since they never change. */
+/** Returns a deep copy. Byte arrays are shared because they are never mutated. */
 export function copyData<T>(data: T): T {
   if (typeof data !== 'object' || data === null || data instanceof Uint8Array) return data;
   if (Array.isArray(data)) return data.map((one) => copyData<unknown>(one)) as T;
@@ -12,7 +12,7 @@ export function copyData<T>(data: T): T {
     for (const [key, value] of data) map.set(key, copyData(value));
     return map as T;
   }
-  // Spread keeps the engine's hidden class of the object, which saves much time.
+  // Spreading preserves V8's hidden class for the object, which is much faster.
   const copy: Record<string, unknown> = { ...(data as Record<string, unknown>) };
   for (const key in copy) {
     const value = copy[key];
@@ -21,7 +21,9 @@ export function copyData<T>(data: T): T {
   return copy as T;
 }
 
-/** Equal data give equal texts if the fields of objects are always in the same order; maps may differ. */
+/**
+ * Returns the same text for equal data, provided that object fields are always in the same order. Map order is ignored.
+ */
 export function textOf(data: unknown): string {
   if (typeof data === 'string') return `"${data}"`;
   if (typeof data !== 'object' || data === null) return String(data);

@@ -1,9 +1,9 @@
 /**
- * A *post* is a node's state together with its inbox, and has a number. Its possible moves, and its successor when more
- * letters come, are computed once.
+ * An *endpoint* is an interned pair of a node's local state and its inbox. Its enabled moves, and its successor when
+ * more messages arrive, are memoized.
  *
- * Since the network is one inbox for each node, all that a delivery depends on is in the receiver's post, and a step is
- * a few look-ups.
+ * The network is modelled as one inbox per node, so a delivery depends only on the receiver's endpoint and a step costs
+ * a few table lookups.
  */
 import { Interner } from './interner.ts';
 import { type Machines, SYNC } from './machines.ts';
@@ -13,23 +13,23 @@ import { PairMemo } from './pair-memo.ts';
 
 /** A step that a node may take next. */
 export interface Move {
-  /** What the step costs the environment. */
+  /** The part of the environment's fault budget that the step consumes. */
   readonly charge: Charge | undefined;
   readonly next: number;
-  /** As in a transition; undefined: nothing is sent. */
+  /** The message list for each receiver, or undefined if the step sends nothing. */
   readonly sends: readonly number[] | undefined;
   readonly happenings: number;
-  /** Number of the node's input; −1: a letter is lost. */
+  /** The id of the node's input, or −1 if the move is a message loss. */
   readonly input: number;
-  /** The letter that arrives or is lost; −1: none. */
+  /** The id of the message that is delivered or lost, or −1 for other moves. */
   readonly letter: number;
 }
 
 export class Posts {
-  /** State of the node and number of its inbox, for each post. */
+  /** The local state id and the inbox id of each endpoint. */
   readonly locals: number[] = [];
   readonly inboxes: number[] = [];
-  /** The letters of each inbox, ascending. In a bag a letter may occur several times. */
+  /** The message ids in each inbox, in ascending order. In a `bag` network, an id may occur several times. */
   readonly contents: (readonly number[])[] = [];
   readonly #machines: Machines;
   readonly #network: Network;
@@ -44,7 +44,7 @@ export class Posts {
     this.#network = machines.model.network;
   }
 
-  /** The post of a node with these letters, without those that have no effect any more. */
+  /** Returns the endpoint for a local state and inbox, dropping messages that can no longer have an effect. */
   of(local: number, letters: readonly number[]): number {
     const alive = this.#alive(local, letters);
     const inbox = this.#inboxIds.of(alive.join(), () => alive);
@@ -71,7 +71,7 @@ export class Posts {
     return this.contents[this.inboxes[post] as number] as readonly number[];
   }
 
-  /** The post after a list of letters was added. */
+  /** Returns the endpoint that results from adding a list of messages to the inbox. */
   take(post: number, list: number): number {
     const known = this.#takes.get(post, list);
     if (known >= 0) return known;
@@ -83,17 +83,17 @@ export class Posts {
     return next;
   }
 
-  /** The moves of the node: deliveries, then timers, then losses. */
+  /** Returns the node's moves that the reduction keeps. */
   moves(post: number): readonly Move[] {
     return (this.#moves[post] ??= this.#moving(post));
   }
 
-  /** The same, including those that only change what is under way. */
+  /** Returns all moves, including those that change only the set of in-flight messages. */
   all(post: number): readonly Move[] {
     return [...this.#arrivals(post), ...this.#timers(post)];
   }
 
-  /** For each receiver the letters that this node can send without changing itself; 0: none. */
+  /** Returns, for each receiver, the list of messages that this node can send without changing its state, or 0. */
   still(post: number): readonly number[] {
     this.#moves[post] ??= this.#moving(post);
     return this.#still[post] as readonly number[];
@@ -118,7 +118,7 @@ export class Posts {
     return moves;
   }
 
-  /** A step that the environment decides on; undefined: impossible. */
+  /** Returns the move for an input chosen by the environment, or undefined if it is disabled. */
   choose(post: number, input: number): Move | undefined {
     return this.#move(post, input, this.letters(post), undefined, -1);
   }
@@ -160,7 +160,7 @@ export class Posts {
     }
   }
 
-  /** The move, unless it changes nothing. */
+  /** Yields the move unless it has no effect. */
   *#changing(
     post: number,
     input: number,

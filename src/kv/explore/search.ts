@@ -1,8 +1,8 @@
 /**
- * Searches the states of a space: breadth first, depth first, or by random walks. It advances in slices, so that the
- * caller can show progress, keep time limits and stop.
+ * Searches a state space breadth first, depth first or by random walks. The search advances in slices so that the
+ * caller can report progress, enforce time limits and cancel it.
  *
- * States are numbered as they are found; breadth first, the numbers are the queue.
+ * States are numbered in discovery order, so the ids double as the breadth-first queue.
  */
 import { IntList } from '../../base/int-list.ts';
 import { type Random, random } from '../../base/random.ts';
@@ -13,17 +13,19 @@ import { TupleTable } from './tuple-table.ts';
 export type Order = 'bfs' | 'dfs' | 'random';
 
 export interface Limits {
-  /** Distinct states. */
+  /** The maximum number of distinct states. */
   readonly states?: number;
-  /** Steps from the start. Default: no limit; for a random walk 200. */
+  /**
+   * The maximum number of steps from the initial state. It defaults to 200 for random walks and is otherwise unlimited.
+   */
   readonly depth?: number;
-  /** Bytes of the tables of states. */
+  /** The maximum size of the state tables, in bytes. */
   readonly bytes?: number;
-  /** Random walks. Default: until another limit is hit. */
+  /** The maximum number of random walks. By default, they continue until another limit is reached. */
   readonly walks?: number;
 }
 
-/** Why a search ended. */
+/** The reason why a search ended. */
 export type End =
   | { readonly type: 'complete' }
   | { readonly type: 'violation'; readonly state: number; readonly violation: Violation }
@@ -34,24 +36,27 @@ const WALK_DEPTH = 200;
 export class Search {
   readonly space: Space;
   readonly order: Order;
-  /** Number of steps taken, to known and to new states. */
+  /** The number of steps taken, including those that led to known states. */
   generated = 0;
-  /** Longest path so far. */
+  /** The length of the longest path so far. */
   depth = 0;
   walks = 0;
   end: End | undefined;
   readonly #states: TupleTable;
   readonly #parents = new IntList(1024);
-  /** Depth of each state; breadth first it is not needed. */
+  /** The depth of each state, which breadth-first search does not need. */
   readonly #depths: IntList | undefined;
   readonly #limits: Limits;
   readonly #random: Random;
   readonly #state: Uint32Array;
-  /** Breadth first: the next state to expand, and the first of the next level. Depth first: states left. */
+  /**
+   * Breadth-first search tracks the next state to expand and the start of the next level; depth-first search uses the
+   * stack.
+   */
   #next = 0;
   #levelEnd = 1;
   readonly #stack = new IntList(1024);
-  /** Random walks: number of steps in this walk, and the state chosen next. */
+  /** The length of the current random walk, and the successor chosen for its next step. */
   #walked = 0;
   readonly #chosen: Uint32Array;
 
@@ -68,18 +73,18 @@ export class Search {
     this.#stack.push(0);
   }
 
-  /** Distinct states. */
+  /** The number of distinct states. */
   get distinct(): number {
     return this.#states.count;
   }
 
-  /** Bytes of the tables of states. */
+  /** The size of the state tables, in bytes. */
   get bytes(): number {
     const { a } = this.#parents;
     return this.#states.bytes + a.byteLength + (this.#depths?.a.byteLength ?? 0) + this.space.bytes;
   }
 
-  /** Expands more states. True: the search has ended, and `end` says why. */
+  /** Expands up to `expansions` states. Returns true if the search has ended, in which case `end` holds the reason. */
   advance(expansions: number): boolean {
     for (let i = 0; i < expansions && this.end === undefined; i++) {
       if (this.order === 'bfs') this.#breadth();
@@ -92,19 +97,19 @@ export class Search {
     return this.end !== undefined;
   }
 
-  /** State by number. */
+  /** Returns the state with this id. */
   state(id: number): Uint32Array {
     const tuple = new Uint32Array(this.space.width);
     this.#states.read(id, tuple);
     return tuple;
   }
 
-  /** Number of a state; −1: it was not found. */
+  /** Returns the id of a state, or −1 if it has not been visited. */
   find(state: Uint32Array): number {
     return this.#states.find(state);
   }
 
-  /** The states from the start to this one. */
+  /** Returns the states on the path from the initial state to this one. */
   path(state: number): Uint32Array[] {
     const found: Uint32Array[] = [];
     for (let at = state; at >= 0; at = this.#parents.a[at] as number) {
@@ -154,14 +159,14 @@ export class Search {
     });
   }
 
-  /** Takes one random step. Where none is left the next walk begins, at the initial state. */
+  /** Takes one random step. If no step is enabled, the next walk starts from the initial state. */
   #walk(): void {
     const from = this.#next;
     this.#states.read(from, this.#state);
     let choices = 0;
     if (this.#walked < (this.#limits.depth ?? WALK_DEPTH))
       this.space.expand(this.#state, (next) => {
-        // Reservoir sampling: each step has the same chance to be chosen.
+        // Reservoir sampling chooses each step with equal probability.
         if (this.#random.below(++choices) === 0) this.#chosen.set(next);
         return false;
       });

@@ -1,8 +1,8 @@
 /**
- * The states of the whole system as tuples of numbers, and the steps between them.
+ * Represents global states as tuples of ids and enumerates the steps between them.
  *
- * A state consists of one post for each node, the ghost (`ghosts.ts`), and the environment. What the numbers stand for
- * is computed once, so that most steps are look-ups.
+ * A state consists of one endpoint per node, the ghost state and the environment. Transitions of each component are
+ * memoized, so most steps are table lookups.
  */
 import { Ghosts } from './ghosts.ts';
 import { Interner } from './interner.ts';
@@ -22,7 +22,7 @@ export type StepTaken =
       readonly moves: readonly [node: number, Move][];
     };
 
-/** Called with each next state, which is overwritten afterwards. Returns true to stop. */
+/** Receives each successor in a buffer that is then reused. Returning true stops the enumeration. */
 type Visit = (next: Uint32Array, nth: number) => boolean;
 
 interface KnownChoice {
@@ -46,10 +46,10 @@ export class Space {
   readonly #reduces: boolean;
   readonly #symmetry: Symmetry;
   readonly #next: Uint32Array;
-  /** Combinations of nodes and ghost that were checked. */
+  /** The combinations of local states and ghost state that have been checked. */
   readonly #checked: TupleTable;
   readonly #part: Uint32Array;
-  /** For each ghost the letters that were checked with it, as bits. */
+  /** A bitset per ghost state of the messages that have been checked against it. */
   readonly #lettersChecked: Uint32Array[] = [];
 
   constructor(model: Model) {
@@ -79,13 +79,13 @@ export class Space {
     this.initial = this.#boot();
   }
 
-  /** The keys in clients' commands. */
+  /** Returns the keys that client commands access. */
   keys(): readonly string[] {
     const { requests, probes } = this.model;
     return [...new Set([...probes, ...requests.values()].map(({ key }) => key))];
   }
 
-  /** Size of the tables that grow with the number of states, without those of the search, in bytes. */
+  /** The size in bytes of the tables that grow with the number of states, excluding those of the search. */
   get bytes(): number {
     return this.#checked.bytes;
   }
@@ -106,12 +106,12 @@ export class Space {
     return this.#environmentIds.of(JSON.stringify(e), () => e);
   }
 
-  /** Replaces a state by the one that represents all states that differ from it only by ids. */
+  /** Replaces a state with the representative of its symmetry class. */
   canonical(state: Uint32Array): Uint32Array {
     return this.#symmetry.canonical(state);
   }
 
-  /** Visits the next states, always in the same order; `nth` counts them. */
+  /** Visits the successors of a state in a deterministic order; `nth` is the index of each. */
   expand(state: Uint32Array, visit: Visit): void {
     let nth = 0;
     const next = this.#next;
@@ -134,7 +134,7 @@ export class Space {
       }
   }
 
-  /** All steps and the states after them, in the order of `expand`, without the deliveries that follow. */
+  /** Returns every enabled step and its successor, in the order of `expand`, without applying the reduction. */
   steps(state: Uint32Array): { readonly step: StepTaken; readonly next: Uint32Array }[] {
     const found: { step: StepTaken; next: Uint32Array }[] = [];
     const next = this.#next;
@@ -155,7 +155,7 @@ export class Space {
     return found;
   }
 
-  /** Takes a step of a path from another state; undefined: it is not possible there. */
+  /** Applies a recorded step to a different state. Returns undefined if the step is disabled there. */
   again(state: Uint32Array, step: StepTaken): Uint32Array | undefined {
     const same = (other: StepTaken): boolean =>
       step.by === 'environment'
@@ -168,14 +168,14 @@ export class Space {
     return this.steps(state).find((one) => same(one.step))?.next;
   }
 
-  /** With the reduction on: makes the deliveries that follow by themselves. */
+  /** Returns a copy of the state after the silent deliveries that the reduction performs automatically. */
   settle(state: Uint32Array): Uint32Array {
     const settled = state.slice();
     this.#saturate(settled);
     return settled;
   }
 
-  /** Makes all deliveries that only change what is under way. */
+  /** Performs all deliveries that change only the set of in-flight messages. */
   #saturate(next: Uint32Array): void {
     if (!this.#reduces) return;
     for (let again = true; again;) {
@@ -234,7 +234,7 @@ export class Space {
       })));
   }
 
-  /** Writes the next state into `#next`; undefined: the choice is not possible here. */
+  /** Writes the successor into `#next`. Returns undefined if the choice is disabled in this state. */
   #choose(state: Uint32Array, known: KnownChoice): [number, Move][] | undefined {
     this.#next.set(state);
     this.#next[this.#nodes + 1] = known.next;
@@ -248,14 +248,14 @@ export class Space {
     return differs(state, this.#next) ? moves : undefined;
   }
 
-  /** Checks a new state. Each combination of nodes and ghost is checked once. */
+  /** Checks a new state. Each combination of local states and ghost state is checked only once. */
   check(state: Uint32Array): Violation | undefined {
     this.#checked.add(this.#partOf(state));
     const wrong = this.#checked.added ? this.#checkNodes(this.#part) : undefined;
     return wrong ?? this.#checkLetters(state, true);
   }
 
-  /** Checks a state, even if it was checked before. */
+  /** Checks a state even if it has been checked before. */
   wrong(state: Uint32Array): Violation | undefined {
     return this.#checkNodes(this.#partOf(state)) ?? this.#checkLetters(state, false);
   }
@@ -287,7 +287,9 @@ export class Space {
     return undefined;
   }
 
-  /** An invariant is either about nodes or about single messages, so each message is checked once. */
+  /**
+   * An invariant applies either to nodes or to individual messages, so each message is checked once per ghost state.
+   */
   #checkLetters(state: Uint32Array, once: boolean): Violation | undefined {
     const id = state[this.#nodes] as number;
     let known = this.#lettersChecked[id];

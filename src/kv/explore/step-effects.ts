@@ -1,25 +1,25 @@
-/** Collects the effects of a machine in one step of an exploration, and keeps those that wait for the disk. */
+/** Collects the effects of a state machine during one explored step, and defers those that wait for the disk. */
 import type { NodeId, NodeRef, Result } from '../../base/operation.ts';
 import { Disk } from '../protocols/disk.ts';
 import type { Effects, ProtocolEvent, TimerId } from '../protocols/machine.ts';
 import type { Model } from '../protocols/model/model.ts';
 import type { Happening } from './happening.ts';
 
-/** A message or an answer, which may have to wait for the disk. */
+/** A message or a response, either of which may be deferred until the disk is synced. */
 type Effect =
   | { readonly to: NodeId; readonly message: unknown }
   | { readonly id: number; readonly result: Result };
 
-/** Requests from this number on are probes. */
+/** Request ids from this value upward belong to probe reads. */
 export const FIRST_PROBE = 1000;
 
-/** The state of a node beside that of its machine. */
+/** The state that the explorer keeps for a node in addition to its protocol state. */
 export interface Kept {
   readonly incarnation: number;
   readonly timers: readonly TimerId[];
-  /** Its log; never changed. Absent: nothing was written yet. */
+  /** The node's log, which must not be mutated. It is absent until the first write. */
   readonly disk?: Disk<Effect>;
-  /** Requests of clients and probes that are not answered yet. */
+  /** The ids of pending client requests and probes. */
   readonly open: readonly number[];
 }
 
@@ -32,9 +32,9 @@ export class StepEffects implements Effects<unknown, unknown> {
   readonly answers = new Map<number, Result>();
   readonly happened: Happening[] = [];
   wantsRebirth = false;
-  /** Created when the machine first writes something. */
+  /** The log, which is created on the first write. */
   disk: Disk<Effect> | undefined;
-  /** True: a request was begun or answered. */
+  /** Whether a request was issued or completed in this step. */
   begun = false;
 
   constructor(node: NodeId, before: Kept | undefined) {
@@ -45,9 +45,9 @@ export class StepEffects implements Effects<unknown, unknown> {
     this.disk = before?.disk?.copy();
   }
 
-  /** Begins a new life: memory is lost, and with it all open requests. */
+  /** Starts a new incarnation. Volatile state is lost, including all pending requests. */
   begin(model: Model, former?: unknown): unknown {
-    // A machine that is reborn in a living process has written everything to disk before.
+    // A state machine that reincarnates within a running process has already synced its log.
     if (former !== undefined && this.disk !== undefined) {
       this.disk.syncAll();
       this.release();
@@ -101,13 +101,13 @@ export class StepEffects implements Effects<unknown, unknown> {
     if (id < FIRST_PROBE) this.happened.push({ what: 'told', id, result });
   }
 
-  /** Syncs the disk; returns the position up to which it is written. */
+  /** Syncs the disk and returns the durable log position. */
   written(): number {
     this.disk?.syncAll();
     return this.disk?.durableLsn ?? 0;
   }
 
-  /** Sends what waited for the disk. */
+  /** Performs the effects that were waiting for the disk. */
   release(): void {
     for (const effect of this.disk?.release() ?? []) this.#carryOut(effect);
   }

@@ -1,4 +1,4 @@
-/** Nodes that may change places: fewer states, the same verdict. */
+/** Symmetry reduction must visit fewer states and reach the same verdict. */
 import { hermes } from '../protocols/hermes/hermes.ts';
 import type { Bounds } from '../protocols/model/bounds.ts';
 import { expect, test } from 'vitest';
@@ -10,18 +10,18 @@ import { type Tiny, tinyModel } from './tiny.case.ts';
 
 const boundsOf = (name: string): Bounds => parseConfiguration(name, hermes) as Bounds;
 
-test('two listeners of one speaker: heard by none, by one, by both', async () => {
+test('merges the states in which exactly one of two symmetric receivers has the message', async () => {
   const counts = await Promise.all(
     [[], [[1, 2]]].map(async (alike) => {
       const { search } = await explore(tinyModel([1, 0, 0], { alike }));
       return search.distinct;
     }),
   );
-  // Not told yet; then each of the two has heard it or not: four, or three.
+  // After the initial state, each receiver has the message or not, which gives four states, or three with symmetry.
   expect(counts).toEqual([5, 4]);
 });
 
-test('nodes that differ are not taken for one another: an invariant about one of them is not kept', async () => {
+test('does not merge asymmetric nodes, so an invariant about one of them is still violated', async () => {
   const second: Invariant<Tiny, unknown, unknown> = ({ nodes }) =>
     nodes.some(({ id, n }) => id !== 0 && n === 1) ? 'somebody has heard it' : undefined;
   const model = tinyModel([1, 0, 0], { alike: [[1, 2]], invariants: { second } });
@@ -33,7 +33,7 @@ test.each([
   ['3-w1', 186, 102],
   ['3-w2', 4307, 2197],
   ['3-w1-rem1', 5620, 2868],
-])('%s: %i states, %i that differ by more than ids', async (name, states, orbits) => {
+])('%s has %i states, or %i with symmetry reduction', async (name, states, orbits) => {
   const counts = [];
   for (const symmetry of [false, true]) {
     const { valid, search } = await explore(hermesModel({ ...boundsOf(name), symmetry }));
@@ -46,7 +46,7 @@ test.each([
 test.each([
   ['commit-before-all-acks', '3-w1'],
   ['no-lease-check', '3-w1-rem1'],
-])('%s is found with and without', async (bug, name) => {
+])('detects %s with and without symmetry reduction', async (bug, name) => {
   const steps = [];
   for (const symmetry of [false, true]) {
     const { counterexample } = await explore(
@@ -58,7 +58,7 @@ test.each([
   expect(steps[1]).toBe(steps[0]);
 });
 
-test('nodes with updates of their own are told apart by their timestamps: no symmetry', () => {
+test('finds no symmetry between nodes whose timestamps contain their ids', () => {
   expect(hermesModel({ ...boundsOf('3-w110'), symmetry: true }).alike).toEqual([]);
   expect(hermesModel({ ...boundsOf('4-w11'), symmetry: true }).alike).toEqual([[2, 3]]);
   expect(hermesModel({ ...boundsOf('4-w11-rst1'), symmetry: true }).alike).toEqual([]);

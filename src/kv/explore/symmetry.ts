@@ -1,10 +1,11 @@
 /**
- * Symmetry reduction: nodes that differ only by their ids may change places. Of states that are equal but for that,
- * only one is explored.
+ * Symmetry reduction: of the states that differ only by a permutation of interchangeable node ids, only one is
+ * explored.
  *
- * The image of a state with other ids is not computed from its bytes but reached by steps. Everything that has a number
- * was first reached from something known by some input; its image is what the image of the input makes of the image of
- * that. So this works for every machine that treats all ids alike, and throws an error for one that does not.
+ * The image of a state under a permutation is derived by replaying steps, not by rewriting its bytes. Every interned
+ * value was first reached from a known state by some input, so its image is the result of applying the image of that
+ * input to the image of that state. This works for any state machine that treats node ids symmetrically, and throws for
+ * one that does not.
  */
 import type { NodeId } from '../../base/operation.ts';
 import { minusOnes } from '../../base/int-list.ts';
@@ -20,7 +21,7 @@ interface Parts {
   readonly machines: Machines;
   readonly posts: Posts;
   readonly ghosts: Ghosts;
-  /** Number of the environment with permuted ids. */
+  /** Returns the id of the environment state with node ids permuted. */
   environment(id: number, to: Permutation): number;
 }
 
@@ -42,7 +43,7 @@ export class Symmetry {
     this.#other = new Uint32Array(nodes + 2);
   }
 
-  /** Replaces a state by the smallest of its images. */
+  /** Replaces a state with the lexicographically smallest of its images. */
   canonical(state: Uint32Array): Uint32Array {
     if (this.#mirrors.length === 0) return state;
     const best = this.#best;
@@ -56,7 +57,7 @@ export class Symmetry {
   }
 }
 
-/** The images under one permutation, each computed once. */
+/** Memoizes the images of states under one permutation. */
 class Mirror {
   readonly #parts: Parts;
   readonly #to: Permutation;
@@ -102,7 +103,8 @@ class Mirror {
       const { born, to } = this.#parts.machines.letters[letter]!;
       const list = this.#again(born).sends[this.#to[to] as number] ?? 0;
       const image = this.#parts.machines.lists[list]?.[born.nth];
-      if (image === undefined) throw new Error('a machine does not treat all nodes alike');
+      if (image === undefined)
+        throw new Error('The state machine does not treat node ids symmetrically');
       return image;
     });
   }
@@ -122,13 +124,13 @@ class Mirror {
     });
   }
 
-  /** The image of the step in which something was first seen. */
+  /** Returns the image of the step in which a value first appeared. */
   #again({ before, node, input }: Born): Transition {
     const { machines } = this.#parts;
     const to = this.#to[node] as number;
     if (before < 0) return machines.boot(to);
     const made = machines.step(this.#local(before), this.#input(node, input));
-    if (made < 0) throw new Error('a machine does not treat all nodes alike');
+    if (made < 0) throw new Error('The state machine does not treat node ids symmetrically');
     return machines.transitions[made]!;
   }
 
@@ -142,7 +144,7 @@ class Mirror {
   }
 }
 
-/** A table of numbers, each computed when it is first needed. */
+/** A lazily computed table of numbers, indexed by id. */
 class Memo {
   #known = minusOnes(256);
 
@@ -172,7 +174,7 @@ function permuted(ids: readonly NodeId[]): (readonly NodeId[])[] {
   );
 }
 
-/** `group[i]` becomes `order[i]`; the others stay as in `done`. */
+/** Extends the permutation `base` so that `group[i]` maps to `order[i]`. */
 function placed(
   done: Permutation,
   group: readonly NodeId[],

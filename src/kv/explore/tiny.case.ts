@@ -1,6 +1,6 @@
 /**
- * A machine that is small enough to count its states by hand: every node has a number, adds one to it
- * when told to, and tells the others; they take the highest number that they hear of.
+ * A state machine that is small enough to count its states by hand. Each node has a counter, increments it on request
+ * and broadcasts it; the other nodes keep the highest value that they receive.
  */
 import { BARE } from '../protocols/bare.case.ts';
 import type { NodeId } from '../../base/operation.ts';
@@ -67,7 +67,7 @@ interface Left {
   readonly dup: number;
 }
 
-/** Each node may add so many times. */
+/** `adds` is the number of increments that each node may perform. */
 export function tinyModel(adds: readonly number[], more: Partial<Model> = {}, budget = 0): Model {
   const members = adds.map((_, id) => id);
   const environment: Environment<Left, Tiny, Add> = {

@@ -1,15 +1,17 @@
 /**
- * A set of tuples of whole numbers below 2^32 in flat arrays, so that a state takes only tens of bytes. Tuples are
- * stored in the order in which they came; a hash table with open addressing finds them.
+ * A set of tuples of unsigned 32-bit integers in flat arrays, so that a state takes only tens of bytes. Tuples are
+ * stored in insertion order and indexed by an open-addressing hash table.
  */
 export class TupleTable {
   readonly width: number;
-  /** Tuple `i` lies at `i * width`. */
+  /** Tuple `i` starts at index `i * width`. */
   data: Uint32Array;
   count = 0;
-  /** True: the tuple of the last `add` was new. */
+  /** Whether the most recent `add` inserted a new tuple. */
   added = false;
-  /** Place + 1; 0: free. Its length is a power of two; it is at most three quarters full. */
+  /**
+   * Each slot holds a tuple index + 1, or 0 if it is free. The length is a power of two and the load is at most 75%.
+   */
   #slots: Uint32Array;
 
   constructor(width: number, capacity = 1024) {
@@ -18,12 +20,12 @@ export class TupleTable {
     this.#slots = new Uint32Array(2 * capacity);
   }
 
-  /** Bytes that the table takes. */
+  /** The size of the table, in bytes. */
   get bytes(): number {
     return this.data.byteLength + this.#slots.byteLength;
   }
 
-  /** Adds the tuple if it is new; returns its place. */
+  /** Adds the tuple if it is new, and returns its index. */
   add(tuple: Uint32Array): number {
     const at = this.#slotOf(tuple);
     const slot = this.#slots[at] as number;
@@ -33,12 +35,12 @@ export class TupleTable {
     return this.#append(tuple);
   }
 
-  /** Place of a tuple; −1: it is not there. */
+  /** Returns the index of a tuple, or −1 if it is absent. */
   find(tuple: Uint32Array): number {
     return (this.#slots[this.#slotOf(tuple)] as number) - 1;
   }
 
-  /** Where the tuple is, or would be. */
+  /** Returns the slot that holds the tuple, or the free slot where it belongs. */
   #slotOf(tuple: Uint32Array): number {
     const { data, width } = this;
     const slots = this.#slots;
@@ -54,7 +56,7 @@ export class TupleTable {
     return at;
   }
 
-  /** Copies tuple `place` to `out`. */
+  /** Copies the tuple at `index` to `out`. */
   read(place: number, out: Uint32Array): void {
     const start = place * this.width;
     for (let i = 0; i < this.width; i++) out[i] = this.data[start + i] as number;

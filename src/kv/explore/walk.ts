@@ -1,4 +1,4 @@
-/** A walk through the states by hand: offers numbered steps, can go back, and remembers its path. */
+/** An interactive walk through the state space, with numbered steps and undo. */
 import { stateLines } from './dot.ts';
 import { traceOf, stepText } from './path-trace.ts';
 import type { ShownEvent } from '../../base/trace-event.ts';
@@ -7,7 +7,7 @@ import type { Space, StepTaken } from './space.ts';
 
 export class Walk {
   readonly space: Space;
-  /** Numbers of the steps taken, from 1. */
+  /** The one-based numbers of the steps taken so far. */
   readonly path: number[] = [];
   readonly #states: Uint32Array[];
   readonly #taken: StepTaken[] = [];
@@ -21,12 +21,12 @@ export class Walk {
     return this.#states.at(-1) as Uint32Array;
   }
 
-  /** The state of the nodes, as lines. */
+  /** Formats the state of each node. */
   state(): string[] {
     return stateLines(this.space, this.#at);
   }
 
-  /** The possible steps, in the order of their numbers. */
+  /** Describes the enabled steps, in the order of their numbers. */
   steps(): string[] {
     return this.#steps().map(({ text }) => text);
   }
@@ -39,7 +39,7 @@ export class Walk {
     return traceOf(this.space, this.#taken);
   }
 
-  /** Takes the step with this number. False: there is none. */
+  /** Takes the step with this number. Returns false if there is no such step. */
   take(number: number): boolean {
     const chosen = this.#steps()[number - 1];
     if (chosen === undefined) return false;
@@ -49,7 +49,7 @@ export class Walk {
     return true;
   }
 
-  /** Undoes the last step. False: this is the start. */
+  /** Undoes the last step. Returns false in the initial state. */
   back(): boolean {
     if (this.path.length === 0) return false;
     this.path.pop();

@@ -1,4 +1,4 @@
-/** What a protocol made for one test need not say for itself. */
+/** Default properties for a protocol that is defined for a single test. */
 import { LINEARIZABLE } from '../../base/mode.ts';
 import type { Protocol } from './protocol.ts';
 

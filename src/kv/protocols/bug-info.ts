@@ -1,29 +1,29 @@
-/** Planted bugs: what a protocol says of each, so that commands, docs and tests can hunt it. */
+/** The metadata of injectable bugs, which commands, docs and tests use to reproduce them. */
 import type { BugNeeds } from '../../harness/subject.ts';
 
-/** A bug planted on purpose: a named switch of a machine, never on by default. */
+/** An injectable bug: a named switch in a protocol that is always off by default. */
 export interface BugInfo {
-  /** Kebab-case, as `--bug` takes it. */
+  /** The kebab-case name that `--bug` accepts. */
   readonly name: string;
-  /** Number in the protocol's table of bugs: `M1` … */
+  /** The number in the protocol's bug table, such as `M1`. */
   readonly zoo: string;
-  /** What is wrong, in one sentence. */
+  /** A one-sentence description of the broken rule. */
   readonly breaks: string;
-  /** What a history or an invariant must show. */
+  /** The anomaly or invariant violation that the bug must cause. */
   readonly anomaly: string;
-  /** The smallest configuration known to show it, and the steps of its shortest way there. */
+  /** The smallest configuration known to expose the bug, and the length of its shortest counterexample. */
   readonly smallest: string;
-  /** A configuration of `hermes explore` that is small and shows it; or why none does. */
+  /** A small `hermes explore` configuration that exposes the bug, or the reason why none does. */
   readonly explore: string | { readonly cannot: string };
-  /** What a simulated run needs to show it, beside or instead of `run`; or why none does. */
+  /** The settings that a simulated run needs in addition to or instead of `run`, or the reason why none works. */
   readonly sim?: BugNeeds;
-  /** Options that the bug needs to be reachable (`{ o3: true }`). */
+  /** The protocol options without which the bug is unreachable, such as `{ o3: true }`. */
   readonly options?: Readonly<Record<string, boolean | number>>;
-  /** What a run on real processes needs to show it; absent: it needs nothing special. */
+  /** The settings that a run on real processes needs, if the defaults are not enough. */
   readonly run?: BugNeeds;
 }
 
-/** Many reads, on all replicas, while others write: what shows that one of them is behind. */
+/** A read-heavy workload on all replicas with concurrent writes, which exposes a stale replica. */
 export const BUSY = {
   workload: 'register',
   mix: 'read=80,write=20',
@@ -32,13 +32,13 @@ export const BUSY = {
   ops: 10_000,
 } as const;
 
-/** Why the explorer cannot show that nothing moves any more. */
+/** The reason why the explorer cannot detect liveness bugs. */
 export const WAITS_FOR_EVER = {
   cannot:
-    'nothing that is seen is wrong: something waits for ever, and the explorer knows no fairness',
+    'this is a liveness bug, and the explorer checks only safety because it does not model fairness',
 } as const;
 
-/** By its name, or by its number in either case. */
+/** Matches a bug by its name or, case-insensitively, by its number. */
 export function goesBy({ name, zoo }: BugInfo, asked: string): boolean {
   return name === asked || zoo.toLowerCase() === asked.toLowerCase();
 }

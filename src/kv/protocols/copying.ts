@@ -1,36 +1,36 @@
-/** How a node that joins copies all keys from a member, part by part, while updates go on. */
+/** State transfer: a joining node copies all keys from a member in chunks while updates continue. */
 import type { Bytes, Key } from '../../base/operation.ts';
 import { type Listing, extend, keysAfter, newListing } from './listing.ts';
 
-/** What it has copied so far. */
+/** The progress of a state transfer. */
 export interface Copying {
-  /** Last key received, in byte order; null: nothing yet. */
+  /** The last key received, in byte order, or null before the first chunk. */
   cursor: Key | null;
   done: boolean;
   keys: number;
-  /** Keys of its latest source. */
+  /** The total number of keys at the most recent source. */
   of: number;
 }
 
-/** Keys after `cursor` in byte order. */
+/** A chunk of the keys that follow `cursor` in byte order. */
 export interface Part<I> {
   readonly cursor: Key | null;
   readonly items: readonly I[];
-  /** The last key that was looked at: the next part begins behind it. */
+  /** The last key examined. The next chunk starts after it. */
   readonly next: Key | null;
   readonly done: boolean;
-  /** Keys that the source has, for whoever watches the progress. */
+  /** The total number of keys at the source, for progress reports. */
   readonly of: number;
 }
 
-/** Bytes after which a part ends early. */
+/** A chunk ends early once it reaches this many bytes. */
 const MOST_BYTES = 256 * 1024;
 
 /**
- * The part behind `cursor`, as a source makes it in one step. As long as its list of the keys is not complete, each
- * request makes that longer, and the part has no keys.
- * @param most keys in a part
- * @param itemOf undefined: the key need not be copied
+ * Builds the chunk that follows `cursor`. Until the source's sorted key listing is complete, each request extends the
+ * listing and returns an empty chunk.
+ * @param most The maximum number of keys in a chunk.
+ * @param toItem Returns undefined for a key that need not be copied.
  */
 export function partAfter<I extends { readonly value: Bytes | null }>(
   source: { listing: Listing | undefined },
@@ -55,7 +55,7 @@ export function partAfter<I extends { readonly value: Bytes | null }>(
   return { ...part, next, done: true };
 }
 
-/** A part was taken over. */
+/** Advances the transfer past a chunk that has been applied. */
 export function goOn(copying: Copying, { next, items, of, done }: Part<unknown>): void {
   Object.assign(copying, { cursor: next, done, keys: copying.keys + items.length, of });
 }

@@ -1,7 +1,7 @@
 /**
- * The log of one machine and what waits for it, as every host in virtual time keeps them: the law of
- * `Effects` about the disk, written once. One group is being written at a time; everything that is appended
- * meanwhile goes into the next.
+ * A simulated disk: a node's log and the effects that wait for it. All hosts that run in virtual time share this
+ * implementation of the durability contract of `Effects`. It uses group commit: one sync is in progress at a time, and
+ * records appended meanwhile go into the next.
  */
 
 type Entry =
@@ -13,13 +13,13 @@ interface Held<E> {
   readonly effect: E;
 }
 
-/** @typeParam E what may have to wait: a message, an answer */
+/** @typeParam E The type of effect that may be deferred, such as a message or a response. */
 export class Disk<E> {
-  /** Last position given out. */
+  /** The position of the last appended record. */
   lsn = 0;
-  /** Everything up to here is on disk. */
+  /** The position up to which the log is durable. */
   durableLsn = 0;
-  /** Everything up to here will be, once the group that is being written is. */
+  /** The position up to which the log will be durable when the current sync finishes. */
   syncingLsn = 0;
   #log: Entry[] = [];
   #held: Held<E>[] = [];
@@ -34,32 +34,32 @@ export class Disk<E> {
     return this.lsn;
   }
 
-  /** True: the effect may leave now. Else it is kept until `release` hands it out. */
+  /** Returns true if the effect may be performed now. Otherwise it is deferred until `release` returns it. */
   passes(after: number, effect: E): boolean {
     if (after <= this.durableLsn) return true;
     this.#held.push({ after, effect });
     return false;
   }
 
-  /** What was appended begins to be written. False: there is nothing new, or a group is under way already. */
+  /** Starts syncing the appended records. Returns false if there are none or a sync is already in progress. */
   startSync(): boolean {
     if (this.syncingLsn > this.durableLsn || this.lsn === this.durableLsn) return false;
     this.syncingLsn = this.lsn;
     return true;
   }
 
-  /** The group that is being written, if there is one, has reached the disk. */
+  /** Completes the sync in progress, if any. */
   finishSync(): void {
     this.durableLsn = Math.max(this.durableLsn, this.syncingLsn);
   }
 
-  /** Everything that was appended is on disk. */
+  /** Makes all appended records durable. */
   syncAll(): void {
     this.syncingLsn = this.lsn;
     this.finishSync();
   }
 
-  /** The effects that waited for positions which are on disk now, in their order. */
+  /** Removes and returns, in order, the deferred effects whose log positions are now durable. */
   release(): readonly E[] {
     const ready = this.#held.filter(({ after }) => after <= this.durableLsn);
     if (ready.length === 0) return NOTHING;
@@ -67,7 +67,7 @@ export class Disk<E> {
     return ready.map(({ effect }) => effect);
   }
 
-  /** The process ended: what is not on disk is gone, and so is whatever waited for it. */
+  /** Simulates a crash, which discards unsynced records and the effects that wait for them. */
   lose(): void {
     this.#held = [];
     this.#log = this.#log.filter((entry) => entry.lsn <= this.durableLsn);
@@ -75,12 +75,12 @@ export class Disk<E> {
     this.syncingLsn = this.durableLsn;
   }
 
-  /** A new disk. */
+  /** Simulates replacing the disk with an empty one. */
   wipe(): void {
     this.#log = [];
   }
 
-  /** What the next life finds: the last checkpoint, and what was appended after it. */
+  /** Returns the records that the next incarnation recovers: the last checkpoint and everything appended after it. */
   records(): readonly unknown[] {
     let records: unknown[] = [];
     for (const entry of this.#log)
@@ -89,7 +89,7 @@ export class Disk<E> {
     return records;
   }
 
-  /** Another one that stands as this does: an explorer tries both ways on. */
+  /** Returns an independent copy, so that the explorer can branch. */
   copy(): Disk<E> {
     const copy = new Disk<E>();
     Object.assign(copy, {
@@ -103,8 +103,8 @@ export class Disk<E> {
   }
 
   /**
-   * All that tells it from another one, as plain data. Positions count from what is on disk: how many records
-   * came before makes no difference to what can happen.
+   * The disk's state as plain data, for comparison. Positions are relative to the durable position, because the number
+   * of earlier records does not affect later behaviour.
    */
   get contents(): unknown {
     const records = this.records();

@@ -11,7 +11,7 @@ const text = (bytes: Bytes | null) =>
 
 type RmwCommand = Exclude<Writing, { f: 'set' | 'edit' }>;
 
-/** What a replica should do, on strings and without a thought to speed. */
+/** A simple reference implementation of `evaluate` that works on strings. */
 function twin(command: RmwCommand, value: string | null): { next?: string | null; says: string } {
   switch (command.f) {
     case 'cas':
@@ -87,7 +87,7 @@ const command: fc.Arbitrary<RmwCommand> = fc.oneof(
   fc.record({ f: fc.constant('add' as const), key, delta: number }),
 );
 
-test('every read-modify-write does what its obvious twin does', () => {
+test('evaluates every read-modify-write like the reference implementation', () => {
   fc.assert(
     fc.property(command, content, (c, value) => {
       const got = described(evaluate(c, value === null ? null : b(value), LIMIT));
@@ -97,7 +97,7 @@ test('every read-modify-write does what its obvious twin does', () => {
   );
 });
 
-test('the value that was there is not changed', () => {
+test('does not mutate the existing value', () => {
   fc.assert(
     fc.property(command, bytes, (c, value) => {
       const before = Buffer.from(value);
@@ -107,7 +107,7 @@ test('the value that was there is not changed', () => {
   );
 });
 
-describe('errors in the words of Redis', () => {
+describe('returns the error messages of Redis', () => {
   test.each([
     [{ f: 'add', key: 'k', delta: 1n }, 'ten', 'value is not an integer or out of range'],
     [
@@ -128,7 +128,7 @@ describe('errors in the words of Redis', () => {
   });
 });
 
-test('commands on strings leave a collection alone, and make none', () => {
+test('string commands neither modify nor create a collection', () => {
   const push = packEdit('rpush', [b('a')], { version: 2, nowMs: 0, chance: 0 });
   const list = evaluate({ f: 'edit', key: 'k', value: push }, null, 100).next as Bytes;
   for (const f of ['setxx', 'getset', 'append'] as const)

@@ -1,6 +1,6 @@
 /**
- * What an update makes of the present value: `f(value) → new value and answer`, or an answer alone, which makes it a
- * read (R-3.1).
+ * Evaluates an update against the current value. The outcome is a new value and a result, or a result alone, in which
+ * case the update is a read (R-3.1).
  */
 import { latin1Bytes } from '../../base/encodings.ts';
 import { int64Of } from '../../base/int64.ts';
@@ -10,7 +10,7 @@ import { isCollection, MARKED_STRING, WRONG_KIND } from '../codec/value-kind.ts'
 import { applyEdits } from '../resp/collections/edits.ts';
 import { DONE, failure } from './results.ts';
 
-/** Commands that may write. All but `set` depend on the present value. */
+/** The commands that may write. All of them except `set` depend on the current value. */
 export type Writing = Exclude<Command, { f: 'get' }>;
 
 /** `next` is `undefined` when nothing is to be written. */
@@ -21,7 +21,7 @@ export interface Evaluation {
 
 const ON_STRINGS: ReadonlySet<Writing['f']> = new Set(['setxx', 'getset', 'add', 'append']);
 
-/** Evaluates a command on a value. `maxBytes` bounds what `append` and `edit` may make. */
+/** Evaluates a command on a value. `maxBytes` limits the size of the value that `append` and `edit` produce. */
 export function evaluate(command: Writing, value: Bytes | null, maxBytes: number): Evaluation {
   if (isCollection(value) && ON_STRINGS.has(command.f))
     return { next: undefined, result: failure('WRONGTYPE', WRONG_KIND) };

@@ -1,14 +1,14 @@
-/** Ghosts (`machine.ts`) that several protocols have in common. */
+/** Ghost state implementations (see `machine.ts`) that several protocols share. */
 import { fromCanonical, toCanonical } from '../codec/canonical.ts';
 import type { Key } from '../../base/operation.ts';
 import type { Ghost } from './machine.ts';
 
-/** One that is plain data. */
+/** Defines a ghost whose state is plain data. */
 export function ghostOf<G>(init: () => G, on: Ghost<G>['on']): Ghost<G> {
   return { init, on, save: toCanonical, load: (bytes) => fromCanonical(bytes) as G };
 }
 
-/** Keeps of each key the newest version that an event of this type names as its detail. */
+/** Defines a ghost that tracks, for each key, the newest version in the `detail` of events of the given type. */
 export function newestBy<V>(type: string, compare: (a: V, b: V) => number): Ghost<Map<Key, V>> {
   return ghostOf<Map<Key, V>>(
     () => new Map(),

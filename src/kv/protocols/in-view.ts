@@ -1,14 +1,14 @@
-/** What the data paths of all protocols do alike whose members are those of a view. */
+/** Code shared by the data paths of all view-based protocols. */
 import type { NodeRef, Result } from '../../base/operation.ts';
 import type { Effects } from './machine.ts';
 import { type MembershipHints, type View, LOST_TEXT } from './membership.ts';
 import { failure } from './results.ts';
 
-/** A data path, as far as a membership concerns it. `out` and `nowUs` are those of the step that runs. */
+/** The part of a data path that the membership service interacts with. `out` and `nowUs` belong to the current step. */
 export interface DataPath {
   readonly self: NodeRef;
   leaseUntilUs: number;
-  /** The membership says that nobody holds the data any more. */
+  /** Whether the membership service has reported that no node holds the data any more. */
   lost: boolean;
   readonly counters: { dropped: number };
   nowUs: number;
@@ -16,15 +16,15 @@ export interface DataPath {
   hints: MembershipHints;
 }
 
-/** The installed view, and whether the node is a full member; undefined: it is in none. */
+/** The installed view and whether the node is a full member, or undefined if the node is not in a view. */
 export type Place = { readonly view: View; readonly full: boolean } | undefined;
 
-/** Until the membership is there. */
+/** The placeholder hints that are used until the membership service is attached. */
 export const UNHEARD: MembershipHints = { suspect() {}, behind() {}, caughtUp() {} };
 
 export const EXPIRED = failure('EXPIRED', 'the deadline passed before it was served');
 
-/** What a node that cannot serve answers. */
+/** Returns the error for a request that the node cannot serve. */
 export function refusalAt(place: Place, lost: boolean): Result {
   if (lost) return failure('LOST', LOST_TEXT);
   if (place === undefined) return failure('NOTMEMBER', 'this node is in no view');
@@ -32,7 +32,9 @@ export function refusalAt(place: Place, lost: boolean): Result {
   return failure('NOTSERVING', 'this node has no lease');
 }
 
-/** A message of another epoch, or of no member. Whoever sent it may know a later view. */
+/**
+ * Drops a message from another epoch or from a non-member. A higher epoch suggests that the sender knows a newer view.
+ */
 export function drop(
   { counters, out, hints }: DataPath,
   place: Place,

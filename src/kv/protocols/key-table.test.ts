@@ -13,7 +13,7 @@ function filled(keys: Iterable<string>): KeyTable<Numbered> {
   return table;
 }
 
-test('finds what a map finds, in the order in which it was added', () => {
+test('behaves like a Map, including insertion order', () => {
   const key = fc.oneof(fc.string({ unit: 'binary', maxLength: 3 }), fc.nat(500).map(String));
   fc.assert(
     fc.property(fc.array(key, { maxLength: 400 }), fc.array(key), (keys, others) => {
@@ -27,7 +27,7 @@ test('finds what a map finds, in the order in which it was added', () => {
   );
 });
 
-test('grows to many keys, and forgets them all', () => {
+test('grows to many keys and can be cleared', () => {
   const keys = Array.from({ length: 50_000 }, (_, i) => `key:${i}`);
   const table = filled(keys);
   expect(keys.every((key, at) => table.get(key)?.at === at)).toBe(true);
@@ -36,7 +36,7 @@ test('grows to many keys, and forgets them all', () => {
   expect([table.size, table.get('key:1')]).toEqual([0, undefined]);
 });
 
-test('keys that were made up to fall on one place are found all the same', () => {
+test('finds keys that were crafted to collide', () => {
   const keys: string[] = [];
   for (let i = 0; keys.length < 200; i++) if (hashOf(`${i}`) % 1024 === 7) keys.push(`${i}`);
   const table = filled(keys);

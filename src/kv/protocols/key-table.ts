@@ -1,24 +1,29 @@
 /**
- * The records of a replica by key, made for keys asked for in no order among many. What such an access costs
- * is cold memory: a `Map` looks at four places before it comes to the record, this at two, and at none for a
- * key that was asked for lately, as those of an update under way are. Records are never taken out one by one,
- * and are gone over in the order in which they were added.
+ * A hash table of a replica's records, optimized for random access to many keys, where cache misses dominate. A `Map`
+ * touches four memory locations before it reaches the record. This table touches two, and none for a recently used key
+ * such as that of an update in flight. Records cannot be removed individually, and iteration follows insertion order.
  */
 import type { Key } from '../../base/operation.ts';
 
-/** So few records are looked through one by one: states of the explorer hold no more. */
+/** Up to this many records are searched linearly, which covers all of the explorer's states. */
 const FEW = 8;
-/** Places looked at for a key, whatever keys a client makes up; what finds none free goes into a `Map`. */
+/**
+ * The probe limit, which bounds the cost of adversarial keys. A key that finds no free slot goes into an overflow
+ * `Map`.
+ */
 const MOST_PLACES = 32;
-/** Records that were asked for lately, by their hash. A power of two. */
+/** The size of the cache of recently used records. It must be a power of two. */
 const LATELY = 4096;
 
 export class KeyTable<R extends { readonly key: Key }> {
   #records: R[] = [];
   #hashes: number[] = [];
-  /** The number of a record + 1 in the lower bits, those of its hash above; 0: free. A power of two of them. */
+  /**
+   * Each slot holds a record index + 1 in its low bits and the hash in its high bits, or 0 if it is free. The length is
+   * a power of two.
+   */
   #places = NONE;
-  /** Records that were asked for lately, and the hashes of their keys. */
+  /** The cache of recently used records, and the hashes of their keys. */
   #lately: (R | undefined)[] = [];
   #latelyHashes = NONE;
   readonly #crowded = new Map<Key, R>();
@@ -46,7 +51,7 @@ export class KeyTable<R extends { readonly key: Key }> {
     this.#lately[at] = record;
   }
 
-  /** Adds a record whose key has none. */
+  /** Adds a record. Its key must not be present yet. */
   add(record: R): void {
     const hash = hashOf(record.key);
     this.#records.push(record);

@@ -9,7 +9,7 @@ function listed(keys: Iterable<string>, cursor: string | null, runKeys?: number)
   const listing = newListing(1, keys);
   while (!extend(listing));
   if (runKeys !== undefined) {
-    // As if a run held few keys: merging is what is tested.
+    // Split the keys into short runs to exercise the merge.
     const all = listing.runs.flat();
     listing.runs.length = 0;
     for (let i = 0; i < all.length; i += runKeys)
@@ -18,8 +18,8 @@ function listed(keys: Iterable<string>, cursor: string | null, runKeys?: number)
   return [...keysAfter(listing, cursor)];
 }
 
-describe('a listing', () => {
-  test('has all keys after the cursor in byte order, however they fall into runs', () => {
+describe('key listing', () => {
+  test('yields all keys after the cursor in byte order, however they are split into runs', () => {
     const key = fc.string({
       unit: fc.integer({ min: 0, max: 255 }).map((c) => String.fromCharCode(c)),
       maxLength: 3,
@@ -53,7 +53,7 @@ describe('a listing', () => {
     expect([...keysAfter(listing, null)]).toEqual(ordered(keys));
   });
 
-  test('of no keys is complete and empty', () => {
+  test('is complete and empty when there are no keys', () => {
     expect(listed([], null)).toEqual([]);
     expect(listed(['a'], 'a')).toEqual([]);
   });

@@ -1,20 +1,19 @@
 /**
- * The keys of a source in byte order, made little by little: sorting a million keys at once would hold
- * up everything else for seconds, and with it the leases. Keys are taken in runs, each run is sorted by
- * itself, and a chunk merges as many of them as it needs.
+ * Sorts the keys of a state transfer source incrementally. Sorting a million keys at once would block the replica,
+ * including its lease renewal, for seconds. Keys are sorted in runs, and each chunk merges only as much as it needs.
  *
- * What is not in the list, since it was first written later in the epoch, reaches a shadow as an INV.
+ * A key that is first written later in the epoch is not listed; it reaches the shadow as an INV.
  */
 import type { Key } from '../../base/operation.ts';
 
-/** Keys that are taken and sorted in one step: about two milliseconds. */
+/** The number of keys sorted in one step, which takes about two milliseconds. */
 export const RUN_KEYS = 4096;
 
 export interface Listing {
   readonly epoch: number;
-  /** Each in byte order. */
+  /** The runs, each sorted in byte order. */
   readonly runs: (readonly Key[])[];
-  /** What is not in a run yet; undefined: nothing. */
+  /** The keys that are not yet in a run, or undefined once the listing is complete. */
   rest: Iterator<Key> | undefined;
 }
 
@@ -22,7 +21,7 @@ export function newListing(epoch: number, keys: Iterable<Key>): Listing {
   return { epoch, runs: [], rest: keys[Symbol.iterator]() };
 }
 
-/** Takes and sorts one more run. True: the list is complete. */
+/** Sorts one more run. Returns true if the listing is complete. */
 export function extend(listing: Listing): boolean {
   const { rest, runs } = listing;
   if (rest === undefined) return true;
@@ -39,7 +38,7 @@ export function extend(listing: Listing): boolean {
   return listing.rest === undefined;
 }
 
-/** The keys of a complete list that come after `cursor` (null: all), in order, as far as one asks. */
+/** Lazily yields, in order, the keys of a complete listing that follow `cursor`, or all keys if it is null. */
 export function* keysAfter({ runs }: Listing, cursor: Key | null): Generator<Key, void> {
   const heap = runs
     .map((keys): Head => ({ keys, at: cursor === null ? 0 : firstAfter(keys, cursor) }))
@@ -56,7 +55,7 @@ export function* keysAfter({ runs }: Listing, cursor: Key | null): Generator<Key
   }
 }
 
-/** A run and how far it was read. */
+/** A run and the position of its next key. */
 interface Head {
   readonly keys: readonly Key[];
   at: number;
@@ -66,7 +65,7 @@ function keyOf({ keys, at }: Head): Key {
   return keys[at] as Key;
 }
 
-/** Brings the first element of a heap to where it belongs, smallest key first. */
+/** Restores the min-heap property by sifting the root down. */
 function sink(heap: Head[]): void {
   for (let at = 0; ;) {
     let least = at;
@@ -85,7 +84,7 @@ function byBytes(a: Key, b: Key): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** Index of the first key above `cursor`. */
+/** Returns the index of the first key greater than `cursor`. */
 function firstAfter(keys: readonly Key[], cursor: Key): number {
   let low = 0;
   let high = keys.length;

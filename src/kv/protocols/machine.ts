@@ -1,50 +1,49 @@
 /**
- * The heart of every protocol: a pure state machine. It takes an input, changes its state, and asks for
- * effects.
+ * Every protocol is a deterministic state machine that takes an input, updates its state and requests effects.
  *
- * It has no clock, no randomness and no socket of its own: the time is an argument, random numbers come
- * from a generator in its state that the configuration seeds, and effects are calls on a sink. So the same
- * machine runs in the simulator, in the explorer and on real sockets.
+ * It has no clock, randomness or sockets of its own: the time is an argument, random numbers come from a seeded
+ * generator in its state, and effects are calls on a sink. The same code therefore runs in the simulator, in the
+ * explorer and on real sockets.
  */
 import type { Bytes, Command, NodeId, NodeRef, Result } from '../../base/operation.ts';
 import type { MachineStatus } from './status.ts';
 
-/** Name of a timer, unique within one machine. Setting a timer that is armed arms it anew. */
+/** The name of a timer, unique within one state machine. Setting an armed timer restarts it. */
 export type TimerId = string;
 
-/** Durations by name, in microseconds of local time. Which there are says the protocol. */
+/** The protocol's timing parameters by name, in microseconds of local time. */
 export type Timing = Readonly<Record<string, number>>;
 
 /**
- * What a log is carried out on instead of keys and values. The same commands in the same order have to give the same
- * state everywhere: no clock, no chance, no I/O.
+ * An application state machine to which a replicated log is applied instead of the key-value store. It must be
+ * deterministic: it may not use clocks, randomness or I/O.
  */
 export interface ByteMachine {
   apply(command: Bytes): Bytes;
-  /** Reads, and changes nothing. */
+  /** Runs a read-only query. */
   query(question: Bytes): Bytes;
   snapshot(): Bytes;
   restore(state: Bytes): void;
 }
 
-/** What a machine is told when it is made. @typeParam T durations of its protocol */
+/** The configuration of a state machine. @typeParam T The timing parameters of its protocol. */
 export interface Config<T extends Timing = Timing> {
   readonly self: NodeId;
-  /** All configured ids, ascending, `self` among them. */
+  /** All configured node ids in ascending order, including `self`. */
   readonly members: readonly NodeId[];
-  /** Ids of the nodes of the start, which decide on views; absent: `members`. */
+  /** The ids of the initial members, which decide on views. The default is `members`. */
   readonly acceptors?: readonly NodeId[];
-  /** As the protocol's table has them, scaled by the host (`--time-scale`). */
+  /** The protocol's timing parameters, scaled by the host (`--time-scale`). */
   readonly timing: T;
-  /** Options of the protocol by name (`x1`, `o3`, …); absent = its default. */
+  /** The protocol options by name (`x1`, `o3`, …). Missing options have their default values. */
   readonly options: Readonly<Record<string, boolean | number>>;
-  /** Way of use that was chosen, by name (`--mode`); absent: the protocol's first. */
+  /** The selected mode (`--mode`). The default is the protocol's first mode. */
   readonly mode?: string;
-  /** Planted bugs that are on, by name. */
+  /** The names of the injected bugs. */
   readonly bugs: ReadonlySet<string>;
-  /** For protocols with a log (`rsm/`); absent: keys and values. */
+  /** The application state machine for log-based protocols (`rsm/`). The default is the key-value store. */
   readonly machine?: ByteMachine;
-  /** Seed of the machine's own chance; undefined: no chance at all (exploration). */
+  /** The seed of the state machine's PRNG. If it is undefined, as in the explorer, no randomness is used. */
   readonly seed: number | undefined;
 }
 
@@ -57,58 +56,58 @@ export type Input<M, A> =
       readonly command: Command;
       readonly deadlineUs: number;
     }
-  /** The client left: drop what is not issued. */
+  /** The client has disconnected, so its request is dropped unless it has been issued. */
   | { readonly kind: 'gone'; readonly id: number }
-  /** Everything up to `lsn` is on disk. */
+  /** The log is durable up to `lsn`. */
   | { readonly kind: 'durable'; readonly lsn: number }
   | { readonly kind: 'admin'; readonly id: number; readonly command: A };
 
 /**
- * What a machine asks of its host, and what every host makes of it: the real one (`kv/server/replica-host.ts`), the simulated
- * one (`kv/sim/host.ts`), that of scripts (`script/script-world.ts`), and the explorer (`kv/explore/step-effects.ts`).
+ * The effects that a state machine requests from its host. There are four hosts: the server
+ * (`kv/server/replica-host.ts`), the simulator (`kv/sim/host.ts`), the script runner (`script/script-world.ts`) and the
+ * explorer (`kv/explore/step-effects.ts`).
  *
- * Effects are calls on a sink, so that the hot path makes no object for each. They are carried out in the
- * order in which they are asked for, after the step, with one exception: the disk. `after` is a position in
- * the log of the machine, and the effect waits until everything up to there is on disk. Left out, it is the
- * position of the last record appended: what a step says rests on all that the step wrote down. 0 means at
- * once. An effect that need not wait overtakes those that do.
+ * Effects are calls on a sink, so that the hot path allocates no objects for them. They are performed after the step in
+ * the order requested, unless they wait for the disk. `after` is a log position, and the effect is deferred until the
+ * log is durable up to it. It defaults to the last appended record, so that nothing a step sends is visible before its
+ * records are durable; 0 means immediately. An effect that need not wait overtakes deferred ones.
  *
- * A crash loses the memory, the armed timers, the effects that wait, and every record that is not on disk.
+ * A crash loses the volatile state, the armed timers, the deferred effects and all unsynced records.
  */
 export interface Effects<M, R> {
   /**
-   * Sends a message, which may be lost, repeated, delayed and overtaken. It goes to whichever life of the
-   * node is there when the link is made. The same object sent to several nodes is encoded once, so it may
-   * not be changed afterwards.
+   * Sends a message, which may be lost, duplicated, delayed or reordered. It goes to whichever incarnation of the node
+   * is running when the link is established. An object sent to several nodes is encoded once and must not be mutated
+   * afterwards.
    */
   send(to: NodeId, message: M, after?: number): void;
-  /** Answers a request or an admin command, once. The answer is lost if its client has left. */
+  /** Responds to a request or an admin command, at most once. The response is lost if the client has disconnected. */
   reply(id: number, result: Result, after?: number): void;
   /**
-   * Adds a record to the log and returns its position, from 1. It is written in the background; the input
-   * `durable` says when it is on disk. The next life finds the records of the log in order.
+   * Appends a record to the log and returns its one-based position. It is written in the background, and the `durable`
+   * input reports when it is on disk. The next incarnation receives the records in order.
    */
   append(record: R): number;
-  /** Puts these records in the place of the whole log, in one piece. Returns a position, as `append` does. */
+  /** Atomically replaces the whole log with these records. Returns a position, as `append` does. */
   checkpoint(records: readonly R[]): number;
   /**
-   * Ends this life, though the process lives on: what was appended goes to disk, links are closed, open
-   * requests are answered UNKNOWN, and `init` is called with a higher incarnation and the log.
+   * Starts a new incarnation within the same process: the log is synced, links are closed, pending requests fail with
+   * UNKNOWN, and `init` is called with a higher incarnation number and the log.
    */
   reborn(): void;
-  /** Gives the input `timer` after so much local time. A timer of that name which is armed is armed anew. */
+  /** Schedules a `timer` input after `inUs` of local time, replacing an armed timer of the same name. */
   setTimer(id: TimerId, inUs: number): void;
   cancelTimer(id: TimerId): void;
-  /** Tells what happened, to checkers, traces and logs. What the machine does never depends on it. */
+  /** Reports an event to checkers, traces and logs. The state machine's behaviour never depends on it. */
   event(event: ProtocolEvent): void;
   /**
-   * True while nobody listens to `event`: the machine then builds none, except the rare ones that a log is
-   * to tell of (`Protocol.notice`).
+   * Whether `event` has no listener. The state machine then emits only the rare events that are logged
+   * (`Protocol.notice`).
    */
   readonly quiet?: boolean;
 }
 
-/** Leads nowhere: for a state that is made outside any step, and for sinks that want a part of what is asked. */
+/** A sink that discards all effects. It is used outside of steps and as the base of partial sinks. */
 export const NO_EFFECTS: Effects<unknown, unknown> = {
   send() {},
   reply() {},
@@ -122,8 +121,8 @@ export const NO_EFFECTS: Effects<unknown, unknown> = {
 };
 
 /**
- * What happened inside a step, in words that all protocols share. `ts` and `state` are printed
- * forms; `op` is the request id. The ghosts of the invariants and the traces are made of these.
+ * A protocol-independent event within a step, from which ghost state and traces are built. `ts` and `state` are display
+ * strings, and `op` is the request id.
  */
 export interface ProtocolEvent {
   readonly type: string;
@@ -134,58 +133,66 @@ export interface ProtocolEvent {
   readonly detail?: unknown;
 }
 
-/** What the invariants see: all nodes, all messages under way, and what the ghosts remember. */
+/** The global state that invariants check: all nodes, all in-flight messages and the ghost state. */
 export interface GlobalState<S, M, G> {
   readonly nodes: readonly S[];
   readonly messages: Iterable<M>;
   readonly ghost: G;
-  /** True time now, µs. */
+  /** The current true time, in µs. */
   readonly atUs: number;
-  /** True time (µs) at which the clock of `node` shows `us`; now, if that is past. */
+  /** Returns the true time in µs at which the clock of `node` reads `us`, or the current time if that has passed. */
   trueUs(node: NodeId, us: number): number;
-  /** What may have changed since everything held; `messages` are those sent since. Absent: everything. */
+  /**
+   * The changes since the last successful check; `messages` then holds only those sent since. If absent, everything is
+   * checked.
+   */
   readonly lately?: Lately<S> | undefined;
 }
 
-/** What may have changed: nothing else need be looked at. */
+/** The nodes and keys that may have changed, which are the only ones that need to be checked. */
 export interface Lately<S> {
   readonly nodes: readonly S[];
   readonly keys: readonly string[];
 }
 
-/** Returns what is wrong, or undefined. */
+/** Returns a description of the violation, or undefined if the invariant holds. */
 export type Invariant<S, M, G> = (world: GlobalState<S, M, G>) => string | undefined;
 
 /**
- * @typeParam S state, @typeParam M message, @typeParam R log record, @typeParam A admin command,
- * @typeParam G ghost
+ * @typeParam S The state.
+ * @typeParam M A message.
+ * @typeParam R A log record.
+ * @typeParam A An admin command.
+ * @typeParam G The ghost state.
  */
 export interface Machine<S, M, R, A, G> {
-  /** A node that boots: `records` is its log as it was found, `incarnation` is fresh. */
+  /** Creates the state of a booting node from its recovered log and a new incarnation number. */
   init(
     config: Config,
     boot: {
       readonly incarnation: number;
       readonly records: readonly R[];
-      /** State of the life before, where its process lives on (`reborn`). Only a planted bug looks at it. */
+      /** The state of the previous incarnation after `reborn`. Only an injected bug uses it. */
       readonly former?: S;
     },
     nowUs: number,
     out: Effects<M, R>,
   ): S;
-  /** One input, atomic: changes `s`, calls effects. Total on whatever a peer sends. */
+  /** Applies one input atomically by mutating `s` and calling effects. It must not throw on any message from a peer. */
   step(s: S, input: Input<M, A>, nowUs: number, out: Effects<M, R>): void;
-  /** Canonical bytes: equal states give equal bytes (explorer, traces, replay). */
+  /** Serializes the state so that equal states have equal bytes, for the explorer, traces and replay. */
   save(s: S): Uint8Array;
   load(bytes: Uint8Array, config: Config): S;
   status(s: S, nowUs: number): MachineStatus;
   readonly ghost: Ghost<G>;
   readonly invariants: Readonly<Record<string, Invariant<S, M, G>>>;
-  /** Absent: every invariant concerns every key, and an event without a key concerns everything. */
+  /**
+   * Narrows what is checked after each step. By default, an event without a key triggers every invariant on every key.
+   */
   readonly concerns?: Concerns;
 }
 
-/** What the invariants remember, made of events alone. */
+/** Maintains the history variables that invariants need, from events only. */
 export interface Ghost<G> {
   init(): G;
   on(g: G, node: NodeId, event: ProtocolEvent): void;
@@ -193,10 +200,10 @@ export interface Ghost<G> {
   load(bytes: Uint8Array): G;
 }
 
-/** What need not be looked at after a step. */
+/** Describes which checks can be skipped after a step. */
 export interface Concerns {
-  /** Types of events without a key after which every key stands as it did, and the invariants to look at. */
+  /** Maps each type of keyless event that changes no key to the invariants that it can affect. */
   readonly events: Readonly<Record<string, readonly string[]>>;
-  /** Invariants that speak of no key: they are looked at after such events alone. */
+  /** The invariants that do not involve keys. They are checked only after keyless events. */
   readonly keyless: readonly string[];
 }

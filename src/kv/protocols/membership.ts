@@ -1,77 +1,79 @@
 /**
- * Who takes part: the port between a protocol's data path and whatever decides its views.
+ * The interface between a protocol's data path and the service that decides its views.
  *
- * A membership is a small machine of its own. It runs beside the data path in one replica and tells
- * it two things: a new view, and until when the lease lasts. The data path asks nothing of it and
- * gives it hints only.
+ * The membership service is a small state machine that runs beside the data path in each replica. It reports new views
+ * and the expiry of the lease. The data path never queries it and only gives it hints.
  */
 import type { Reader, Writer } from '../../base/bytes.ts';
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeId, NodeRef } from '../../base/operation.ts';
 import type { Config, Effects, Input } from './machine.ts';
 
-/** A membership configuration, one per epoch. */
+/** The membership configuration of one epoch. */
 export interface View {
   readonly epoch: number;
-  /** Serve, coordinate and replay. Ascending by id; at most one ref per id in the whole view. */
+  /**
+   * The full members, which serve, coordinate and replay, ordered by id. An id occurs at most once in the whole view.
+   */
   readonly full: readonly NodeRef[];
-  /** Acknowledge like full members while they copy the data; serve nothing. Ascending by id. */
+  /** The shadows, ordered by id. They acknowledge updates while they copy the data, but serve no requests. */
   readonly shadow: readonly NodeRef[];
-  /** Epoch in which the ref of each id entered: the generation in its timestamps (R-1.2). */
+  /** The epoch in which each member joined, which is the generation in its timestamps (R-1.2). */
   readonly gen: Readonly<Record<NodeId, number>>;
-  /** Highest incarnation of each id that was ever in a view. */
+  /** The highest incarnation of each id that has ever been in a view. */
   readonly maxInc: Readonly<Record<NodeId, number>>;
 }
 
-/** What a membership tells the data path. */
+/** The notifications that the membership service sends to the data path. */
 export interface ViewPort {
-  /** A view was decided. Older than the installed one or equal: ignored (R-5.1). */
+  /** Reports a decided view. It is ignored unless it is newer than the installed one (R-5.1). */
   view(view: View): void;
-  /** This node may serve until then, by its own clock (µs). `Infinity`: without limit. */
+  /** Allows this node to serve until `untilUs` by its own clock, which may be `Infinity`. */
   lease(untilUs: number): void;
-  /** Nobody holds the data any more, as far as this node can tell, or somebody does after all. */
+  /** Reports whether, as far as this node can tell, every copy of the data has been lost. */
   lost(lost: boolean): void;
 }
 
-/** The hints of the data path, as it gives them. All of them may be ignored. */
+/** The hints that the data path gives to the membership service, which may ignore them. */
 export interface MembershipHints {
   suspect(ref: NodeRef): void;
   behind(epoch: number, from: NodeRef): void;
-  /** This shadow holds a copy of everything. */
+  /** Reports that this shadow has copied all data. */
   caughtUp(): void;
 }
 
 /**
- * @typeParam S state, @typeParam M message (its `kind` differs from those of the data path),
- * @typeParam R log record, @typeParam A admin command
+ * @typeParam S The state.
+ * @typeParam M A message, whose `kind` must differ from those of the data path.
+ * @typeParam R A log record.
+ * @typeParam A An admin command.
  */
 export interface Membership<S, M, R, A> {
   init(config: Config, boot: Boot<R>, nowUs: number, out: Effects<M, R>, port: ViewPort): S;
   /**
-   * One input that concerns the membership: its messages, timers that begin with
-   * `MEMBERSHIP_TIMER`, `durable`, `admin`.
+   * Applies a membership input: one of its messages, a timer prefixed with `MEMBERSHIP_TIMER`, `durable` or `admin`.
    */
   step(s: S, input: Input<M, A>, nowUs: number, out: Effects<M, R>, port: ViewPort): void;
-  /** The data path's hint: `ref` left several retransmissions unanswered (R-5.7). */
+  /** Handles the hint that `ref` has not acknowledged several retransmissions (R-5.7). */
   suspect(s: S, ref: NodeRef, nowUs: number, out: Effects<M, R>): void;
-  /** The data path's hint: `from` speaks in a higher epoch; there is a view to ask for (R-5.6). */
+  /** Handles the hint that `from` is in a higher epoch, so that a newer view can be requested (R-5.6). */
   behind(s: S, epoch: number, from: NodeRef, nowUs: number, out: Effects<M, R>): void;
-  /** The data path's hint: this shadow has copied everything. */
+  /** Handles the hint that this shadow has copied all data. */
   caughtUp(s: S, nowUs: number, out: Effects<M, R>): void;
   standing(s: S, nowUs: number): Standing;
   save(s: S, w: Writer): void;
   load(r: Reader, config: Config): S;
 }
 
-/** What a membership tells of itself to people. */
+/** The status of the membership service, for display. */
 export interface Standing {
-  /** Out of the view by command, and not to come back by itself. */
+  /** Whether the node was told to leave the view and will not rejoin automatically. */
   readonly left: boolean;
-  /** Who proposes views, as far as this node knows; null: nobody it knows of; absent: no such role. */
+  /** The node believed to propose views. It is null if unknown, and absent if there is no such role. */
   readonly leader?: NodeId | null;
-  /** Who decides on views; absent: nobody does. */
+  /** The nodes that decide on views, if there are any. */
   readonly acceptors?: readonly NodeId[];
-  /** `lost`: it was an acceptor, lost its disk, and must be silent for ever. */
+  /** The node's voting status. `lost` means that it was an acceptor but lost its disk, so it must not vote. */
   readonly vote?: 'yes' | 'none' | 'lost';
 }
 
@@ -80,14 +82,14 @@ export interface Boot<R> {
   readonly records: readonly R[];
 }
 
-/** What every node says when nobody holds the data any more. */
+/** The error message of every node once all copies of the data are lost. */
 export const LOST_TEXT =
   'the memory of every full member is gone, and the data with it; hermes cluster reset starts anew with an empty store';
 
-/** Timers of a membership begin with this. */
+/** The prefix of all membership timer names. */
 export const MEMBERSHIP_TIMER = 'membership ';
 
-/** The view in which all configured nodes of the first incarnation are full members. */
+/** Returns the view in which the first incarnation of every configured node is a full member. */
 export function firstView(members: readonly NodeId[]): View {
   return {
     epoch: 1,
@@ -98,7 +100,7 @@ export function firstView(members: readonly NodeId[]): View {
   };
 }
 
-/** In whatever role. */
+/** Reports whether the incarnation is in the view, as either a full member or a shadow. */
 export function isMember({ full, shadow }: View, ref: NodeRef): boolean {
   return has(full, ref) || has(shadow, ref);
 }
@@ -107,7 +109,10 @@ export function has(refs: readonly NodeRef[], { id, inc }: NodeRef): boolean {
   return refs.some((other) => other.id === id && other.inc === inc);
 }
 
-/** `view 3 {n1 n3.2 | shadow n2.7}`; incarnations are written unless they are 1. `gens`: generations too, as `n2.7/3`. */
+/**
+ * Formats a view as `view 3 {n1 n3.2 | shadow n2.7}`, omitting incarnations of 1. `gens` adds generations, as in
+ * `n2.7/3`.
+ */
 export function printView(view: View, gens = false): string {
   const ref = ({ id, inc }: NodeRef): string => {
     const gen = gens && view.gen[id] !== 1 ? `/${view.gen[id]}` : '';

@@ -1,4 +1,4 @@
-/** Codecs of messages and records that are made of one binary form for each kind. */
+/** Builds codecs for messages and records from one binary format per kind. */
 import type { Reader, Writer } from '../../base/bytes.ts';
 import { readCommand, readResult, writeCommand, writeResult } from '../codec/command-codec.ts';
 import { readWhole } from '../codec/compound.ts';
@@ -9,19 +9,16 @@ import type { MessageCodec, RecordCodec } from './protocol.ts';
 type Kinded = { readonly kind: string };
 type OfKind<M extends Kinded, K> = M extends unknown ? (K extends M['kind'] ? M : never) : never;
 
-/**
- * What stands behind a kind: its fields in their order, or a form of the whole message, made by hand where it is written
- * for every operation.
- */
+/** The format of one kind: its fields in order, or a hand-written codec for a message on the hot path. */
 type Content<M> = Form<M> | { readonly [F in Exclude<keyof M, 'kind'>]: Form<M[F]> };
 
-/** Kinds are numbered in this order, which never changes. */
+/** Kinds are numbered in declaration order, which must never change. */
 export type Forms<M extends Kinded> = { readonly [K in M['kind']]: Content<OfKind<M, K>> };
 
-/** Kinds of frames below this one are those of the link. */
+/** Lower frame kinds are reserved for the link layer. */
 export const FIRST_FRAME = 16;
 
-/** @param first kind of frame of the first kind */
+/** @param first The frame kind of the first message kind. */
 export function messagesOf<M extends Kinded>(
   forms: Forms<M>,
   first = FIRST_FRAME,
@@ -34,7 +31,7 @@ export function messagesOf<M extends Kinded>(
   };
 }
 
-/** As `messagesOf`, for what stands on disk. */
+/** Builds a codec for log records, like `messageCodec` does for messages. */
 export function recordsOf<R extends Kinded>(forms: Forms<R>): RecordCodec<R> {
   const { kinds, write, read } = byKind<R>(forms);
   return {
@@ -57,7 +54,7 @@ export function byKind<M extends Kinded>(contents: Forms<M>) {
       forms[number]!.write(w, m);
       return number;
     },
-    /** Undefined: there is no such kind. */
+    /** Returns undefined for an unknown kind. */
     read: (r: Reader, number: number): M | undefined => forms[number]?.read(r),
   };
 }
@@ -68,7 +65,7 @@ function formOf<M extends Kinded>(kind: string, content: object): Form<M> {
 }
 
 export const BYTES: Form<Bytes> = { write: (w, x) => w.bytes(x), read: (r) => r.kept() };
-/** Of a key; null: it is absent. */
+/** Encodes the value of a key, where null means that the key is absent. */
 export const VALUE: Form<Bytes | null> = {
   write: (w, x) => w.maybeBytes(x),
   read: (r) => r.maybeKept(),
@@ -77,10 +74,10 @@ export const VALUE: Form<Bytes | null> = {
 export const COMMAND: Form<Command> = { write: writeCommand, read: readCommand };
 export const RESULT: Form<Result> = { write: writeResult, read: readResult };
 
-/** Numbers above this are no versions: adding to them would leave the exact integers. */
+/** Higher versions are rejected because incrementing them could exceed the safe integer range. */
 const MAX_VERSION = 2 ** 52;
 
-/** A number that grows with every update of a key. */
+/** Encodes a version number, which increases with every update of a key. */
 export const VERSION: Form<number> = {
   write: (w, x) => w.uint(x),
   read(r) {

@@ -1,10 +1,9 @@
-/** The chain of views: how one follows another. */
 import type { NodeId, NodeRef } from '../../base/operation.ts';
 import type { View } from './membership.ts';
 
 /**
- * The view that follows `before` with these members: refs that were in it keep their generation,
- * others enter with this epoch.
+ * Builds the successor of `before` with these members. Existing members keep their generation, and new ones get the new
+ * epoch.
  */
 export function nextView(
   before: View,

@@ -1,6 +1,6 @@
 /**
- * What every protocol has to keep, whatever it does: a new one is done when it passes. Seeds draw clients,
- * links, clocks, partitions and crashes; whoever forgets what it must not forget is found by its clients.
+ * The conformance suite that every protocol must pass. Each seed generates clients, links, clocks, partitions and
+ * crashes, and the client history exposes any state that the protocol fails to persist.
  */
 import { describe, expect, test } from 'vitest';
 import { Reader, Writer } from '../../base/bytes.ts';
@@ -23,23 +23,23 @@ import { NO_EFFECTS } from './machine.ts';
 import { type Protocol, timingOf } from './protocol.ts';
 
 export interface Conformance {
-  /** Runs of each mode. Default 80, or `HERMES_SEEDS`. */
+  /** The number of runs per mode. The default is 80, or `HERMES_SEEDS`. */
   readonly seeds?: number;
-  /** States of keys in which nothing is left to do. Default `V`. */
+  /** The key states that count as quiescent. The default is `V`. */
   readonly restful?: readonly string[];
-  /** False: another test hunts its planted bugs. */
+  /** Whether to check that its injectable bugs are detected. Disable it if another test does so. */
   readonly bugs?: boolean;
 }
 
-/** Defines the tests of one protocol. */
+/** Defines the conformance tests for a protocol. */
 export function conforms(
   protocol: Protocol,
   { seeds: defaultSeeds = 80, restful = ['V'], bugs = true }: Conformance = {},
 ): void {
   const seeds = Number(process.env['HERMES_SEEDS'] ?? defaultSeeds);
-  describe.each([...protocol.modes])('used as $name', ({ name, promises }) => {
+  describe.each([...protocol.modes])('in mode $name', ({ name, promises }) => {
     test(
-      `keeps its promise and comes to rest, in ${seeds} runs`,
+      `satisfies its consistency model and quiesces in ${seeds} runs`,
       { timeout: 60_000 + 400 * seeds },
       () => {
         let answered = 0;
@@ -55,7 +55,7 @@ export function conforms(
     );
   });
 
-  test('what it saves, says and writes down survives its bytes', { timeout: 60_000 }, () => {
+  test('round-trips its states, messages and records', { timeout: 60_000 }, () => {
     for (let seed = 1, steps = 0; steps < 4_000; seed++) {
       const scenario = swarm(protocol, seed);
       const { world, failure } = simulate(overBytes(protocol), scenario, { settle: false });
@@ -64,7 +64,7 @@ export function conforms(
     }
   });
 
-  test('no bytes make its codecs throw', () => {
+  test('never throws when decoding arbitrary bytes', () => {
     const of = random(1);
     for (let i = 0; i < 20_000; i++) {
       const bytes = Buffer.from(Array.from({ length: of.below(40) }, () => of.below(256)));
@@ -75,7 +75,7 @@ export function conforms(
     }
   });
 
-  test('refuses what it does not serve, with a definite error', () => {
+  test('rejects unsupported operations with a definite error', () => {
     const world = calmWorld(protocol);
     const driver = calmDriver(world);
     driver.run(SOON_US, () => false);
@@ -86,7 +86,7 @@ export function conforms(
     expect(failed.map(({ f }) => f)).toEqual(refused.map(([f]) => f));
   });
 
-  test('says nothing and writes nothing where nobody asks for anything, but heartbeats', () => {
+  test('sends only heartbeats and writes nothing while idle', () => {
     const world = calmWorld(protocol);
     const driver = calmDriver(world);
     driver.run(SOON_US, () => false);
@@ -103,7 +103,7 @@ export function conforms(
   });
 
   const changeable = protocol.members === undefined ? [] : [protocol.members];
-  test.for(changeable)('a brand-new node joins, and leaves again', ({ join, leave }) => {
+  test.for(changeable)('lets a new node join and leave again', ({ join, leave }) => {
     const world = calmWorld(protocol);
     const driver = new Driver(world, new Network(4, CALM, random(1)));
     const status = () => protocol.machine.status(world.hosts[3]?.state, world.nowUs(3));
@@ -125,7 +125,7 @@ export function conforms(
   if (!bugs) return;
   const explored = protocol.bugs.filter(({ explore: where }) => typeof where === 'string');
   describe.each(explored)('$zoo $name', ({ name, explore: configuration, options }) => {
-    test('is found by exploring', async () => {
+    test('is detected by model checking', async () => {
       const bounds = parseConfiguration(configuration as string, protocol)!;
       const of = (planted: readonly string[]) =>
         modelOf(protocol, { ...bounds, options: { ...bounds.options, ...options }, bugs: planted });
@@ -136,10 +136,10 @@ export function conforms(
   });
 }
 
-/** Until everything that begins has begun, µs. */
+/** The time in µs that a cluster is given to finish starting up. */
 const SOON_US = 10_000_000;
 
-/** What each operation is asked with. */
+/** The argument to use for each operation. */
 const VALUES: Readonly<Record<string, number | null | readonly number[]>> = {
   read: null,
   write: 1,
@@ -165,7 +165,7 @@ function calmDriver(world: World): Driver {
   return new Driver(world, new Network(3, CALM, random(1)));
 }
 
-/** What a seed means for this protocol: only what it serves, and only faults that it has to survive. */
+/** Generates a scenario with only the operations that the protocol supports and the faults that it must tolerate. */
 export function swarm(protocol: Protocol, seed: number, mode?: string): Scenario {
   const serves = (f: OpName): boolean => protocol.operations.includes(f);
   const kinds = (['register', 'register', 'counter', 'list'] as const).filter(
@@ -190,7 +190,7 @@ export function swarm(protocol: Protocol, seed: number, mode?: string): Scenario
   };
 }
 
-/** A search for an order of many open operations may take too long: that run says nothing. */
+/** A linearizability search over many concurrent operations may time out, which makes that run inconclusive. */
 function judgeOf(promises: readonly string[]): Judge {
   return (history, world) => {
     for (const model of ['register', 'append-list'] as const) {
@@ -204,7 +204,7 @@ function judgeOf(promises: readonly string[]): Judge {
   };
 }
 
-/** The same protocol, each of whose steps begins from bytes, and whose effects are held to theirs. */
+/** Wraps a protocol so that each step starts from a deserialized state and its effects are checked to round-trip. */
 function overBytes(protocol: Protocol): Protocol {
   const { machine } = protocol;
   const strangers: unknown[] = [];
@@ -233,7 +233,7 @@ function overBytes(protocol: Protocol): Protocol {
       return { state, config: config as never };
     },
     step(s, input, nowUs, out) {
-      // Heartbeats make runs of very many steps: some of them will do.
+      // Heartbeats make runs very long, so only a sample of the later steps is checked.
       if (++steps > 2_000 && steps % 20 !== 0)
         return machine.step(s.state, input, nowUs, checked(out));
       const saved = machine.save(s.state);
@@ -241,7 +241,7 @@ function overBytes(protocol: Protocol): Protocol {
       if (!Buffer.from(machine.save(s.state)).equals(saved))
         throw new Error('a state that was saved and loaded is saved as other bytes');
       if (strangers.length > 0) {
-        // Whatever was ever said, by whomever, may come at any time: it throws nothing.
+        // Any earlier message from any sender may arrive at any time, and must not cause an exception.
         const message = strangers[steps % strangers.length];
         const stranger = { id: steps % 3, inc: 1 + (steps % 2) };
         const copy: unknown = machine.load(saved, s.config);

@@ -1,7 +1,7 @@
 /**
- * What a protocol brings: one folder with an object of this type, and a line in `protocols.ts`. Hosts,
- * simulator, explorer, scripts, traces and commands know a protocol by this object alone. How to write one:
- * docs/internals/protocols.md. The smallest that is complete: `solo/`.
+ * The interface that every protocol implements. Hosts, the simulator, the explorer, scripts, traces and commands use a
+ * protocol only through this object. To add one, create a directory and register it in `protocols.ts`; see
+ * docs/internals/protocols.md. `solo/` is the smallest complete example.
  */
 import type { Reader, Writer } from '../../base/bytes.ts';
 import type { Mode } from '../../base/mode.ts';
@@ -12,125 +12,131 @@ import type { Abstraction, Models } from './model/model.ts';
 import type { ScriptWords } from './script/script-words.ts';
 import type { Told } from './told.ts';
 
-/** Encoding of messages. Kinds are frame kinds from 16 on (below: link control). */
+/** The binary format of messages. Frame kinds start at 16, because lower kinds are link control frames. */
 export interface MessageCodec<M> {
-  /** Names by frame kind − 16: `['INV', 'ACK', …]`. */
+  /** The message names, indexed by frame kind − 16: `['INV', 'ACK', …]`. */
   readonly kinds: readonly string[];
   /** Writes the payload and returns the frame kind. */
   encode(message: M, w: Writer): number;
-  /** Undefined: not a message (the host closes the connection). Copies what it keeps. */
+  /**
+   * Returns undefined for an invalid message, on which the host closes the connection. It must copy any bytes that it
+   * retains.
+   */
   decode(kind: number, r: Reader): M | undefined;
 }
 
-/** Encoding of log records. */
+/** The binary format of log records. */
 export interface RecordCodec<R> {
   encode(record: R, w: Writer): void;
   decode(r: Reader): R | undefined;
 }
 
-/** A duration with its default and one line for people. */
+/** A timing parameter, with its default value and a one-line description. */
 export interface Duration {
-  /** For real hosts, microseconds. */
+  /** The default for real hosts, in microseconds. */
   readonly us: number;
   readonly about: string;
 }
 
-/** What a schedule of faults has to leave a protocol, so that the protocol owes its clients everything else. */
+/** The fault model: the limits that a fault schedule must respect for the protocol's guarantees to hold. */
 export interface Survives {
   /**
-   * Where the data live. `memory`: at every moment one full member has to keep its memory. `disk`: all
-   * nodes may stop at once, and go on when a majority is back with its disks.
+   * Where the data is stored. With `memory`, at least one full member must keep its memory at all times. With `disk`,
+   * all nodes may crash at once, and the cluster recovers when a majority restarts with its disks.
    */
   readonly data: 'memory' | 'disk';
-  /** `leases`: clocks may drift and jump only as far as leases allow for. `free`: as they like. */
+  /**
+   * With `leases`, clocks may drift and jump only within the bounds that leases assume. With `free`, they are
+   * unconstrained.
+   */
   readonly clocks: 'leases' | 'free';
 }
 
-/** The words behind `HERMES …` by which members come and go. */
+/** The `HERMES …` subcommands that add and remove members. */
 export interface MemberWords {
   readonly join: string;
   readonly leave: string;
-  /** Gives a node that lost its disk its vote back; absent: there is no such thing. */
+  /** The subcommand that restores the vote of a node that lost its disk, if the protocol has one. */
   readonly mend?: string;
 }
 
 /**
- * @typeParam S state, @typeParam M message, @typeParam R log record, @typeParam A admin command,
- * @typeParam G ghost
+ * @typeParam S The state.
+ * @typeParam M A message.
+ * @typeParam R A log record.
+ * @typeParam A An admin command.
+ * @typeParam G The ghost state.
  */
 // eslint-disable-next-line @typescript-eslint/no-explicit-any
 export interface Protocol<S = any, M = any, R = any, A = any, G = any> {
-  /** As `--protocol` takes it: lower case, without blanks. Data folders and traces name it: it never changes. */
+  /** The lower-case name for `--protocol`. It is stored in data directories and traces, so it must never change. */
   readonly name: string;
   /**
    * Starts at 1, and is incremented whenever the machine responds differently to the same inputs or a codec changes.
    * Traces record it, so that `hermes replay --trace` can tell a change of rules from nondeterminism.
    */
   readonly revision: number;
-  /** One line for `--help`. */
+  /** A one-line description for `--help`. */
   readonly about: string;
   readonly machine: Machine<S, M, R, A, G>;
   readonly messages: MessageCodec<M>;
   readonly records: RecordCodec<R>;
 
-  /** The durations that the machine finds in `Config.timing`. */
+  /** The timing parameters that the state machine receives in `Config.timing`. */
   readonly timing: Readonly<Record<string, Duration>>;
-  /** Options with their defaults and one line each. */
+  /** The options, each with its default and a one-line description. */
   readonly options: Readonly<
     Record<string, { readonly default: boolean | number; readonly about: string }>
   >;
-  /** Operations that it serves, in the words of workloads. It refuses all others with a definite error. */
+  /** The workload operations that it supports. All others are rejected with a definite error. */
   readonly operations: readonly OpName[];
-  /** Ways of use, and what each promises; the first is the default. */
+  /** The modes and their consistency guarantees. The first is the default. */
   readonly modes: readonly [Mode, ...Mode[]];
   readonly survives: Survives;
-  /** True: members that are left in peace come to hold the same of every key, so that a difference is an error. */
+  /** Whether quiescent members converge on every key, so that any divergence is an error. */
   readonly converges: boolean;
-  /** True: writes stop for a while when one node in particular is lost; `status` names it, and faults aim at it. */
+  /** Whether losing one particular node interrupts writes. `status` reports that node so that faults can target it. */
   readonly hasLeader: boolean;
-  /** Absent: its members are those of the start, for good. */
+  /** The membership commands, or undefined if membership is static. */
   readonly members?: MemberWords;
-  /** Admin words behind `HERMES …`, each with its line of help: `JOIN         be let in again`. */
+  /** One help line for each `HERMES …` admin command. */
   readonly adminHelp?: readonly string[];
-  /** The words of an admin command as the machine takes it; undefined: there is no such command. */
+  /** Parses the arguments of an admin command. Returns undefined for an unknown command. */
   admin?(words: readonly string[]): A | undefined;
 
-  /** Bugs that can be planted. */
+  /** The injectable bugs. */
   readonly bugs: readonly BugInfo[];
-  /** Bugs that together give the protocol as it was published (`--rules published`); absent: none. */
+  /** The bugs that together reproduce the protocol as published (`--rules published`), if any. */
   readonly published?: readonly string[];
 
-  /** A message in one line, its kind first: `INV k1 2.0 ="a"`. If it is about a key, key and timestamp follow. */
+  /** Formats a message as one line: its kind, then the key and timestamp if it has them, as in `INV k1 2.0 ="a"`. */
   show(message: M): string;
-  /** What the log says of an event at its usual level; undefined: nothing. Absent: it says nothing. */
+  /** Returns the line to log for an event at the default level, or undefined to log nothing. */
   notice?(event: ProtocolEvent): string | undefined;
-  /** How a trace tells an event, beside messages, answers and keys; undefined: not at all. Absent: none. */
+  /** Returns the trace annotation for an event, or undefined to omit it from traces. */
   tell?(event: ProtocolEvent): Told | undefined;
-  /**
-   * What it means for people that an invariant does not hold; `found`: what it said. A sentence without its
-   * full stop. Undefined: nothing more than that.
-   */
+  /** Explains an invariant violation in plain language, without a final full stop, given the violation message. */
   means?(invariant: string, found: string): string | undefined;
-  /** Value and printed timestamp of a key at a node, for the divergence check and `HERMES PEEK`. */
+  /** Returns the value and formatted timestamp of a key at a node, for the divergence check and `HERMES PEEK`. */
   peek(
     s: S,
     key: string,
   ): { readonly value: Uint8Array | null; readonly ts: string; readonly state: string };
 
-  /** How scripts print it, and its own commands there. */
+  /** The protocol's transcript format and custom script commands. */
   readonly script: ScriptWords<S>;
-  /** The small worlds that the explorer looks at; absent: clients and restarts, on a network that loses. */
+  /** Custom models for the explorer. The default model has clients, restarts and a lossy network. */
   readonly models?: Models;
-  /** What that plain model may leave out of states and messages, since nothing depends on it. */
+  /** The irrelevant details of states and messages that the default model may ignore. */
   readonly abstraction?: Abstraction<S, M>;
   /**
-   * The data path alone, where members change only as an admin command says: for scripts, the explorer and
-   * shrunk steps, which are then free of heartbeats. Absent: the protocol has no such part.
+   * The data path alone, whose membership changes only by admin command, if the protocol has one. Scripts, the explorer
+   * and shrunk schedules use it to avoid heartbeats.
    */
   readonly dataPath?: Protocol;
 }
 
-/** The durations of a protocol as its machine takes them, all `scale` times as long, in whole µs. */
+/** Returns a protocol's timing parameters multiplied by `scale` and rounded to whole µs. */
 export function timingOf<N extends string>(
   { timing }: { readonly timing: Readonly<Record<N, Duration>> },
   scale = 1,
@@ -142,7 +148,7 @@ export function timingOf<N extends string>(
   return Object.fromEntries(entries) as Readonly<Record<N, number>> & Timing;
 }
 
-/** The mode of that name; without one the default. Undefined: there is none of that name. */
+/** Returns the named mode, or the default if no name is given. Returns undefined for an unknown name. */
 export function modeOf({ modes }: Pick<Protocol, 'modes'>, name?: string): Mode | undefined {
   return name === undefined ? modes[0] : modes.find((mode) => mode.name === name);
 }

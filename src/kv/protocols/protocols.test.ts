@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { loadProtocol, PROTOCOL_NAMES, protocolWithBug } from './protocols.ts';
 
-test('the name of a planted bug, and its number, mean one bug of one protocol', () => {
+test('each bug name and number identifies exactly one bug of one protocol', () => {
   for (const name of PROTOCOL_NAMES) {
     const protocol = loadProtocol(name);
     for (const bug of protocol?.bugs ?? [])

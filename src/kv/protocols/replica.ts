@@ -1,6 +1,6 @@
 /**
- * A replica whose members are those of a view: a data path and a membership, composed once for all protocols and hosts.
- * Each input goes to the part that it concerns; views and leases go from the membership to the data path, hints back.
+ * Composes a data path and a membership service into a view-based replica. Each input is routed to the part that
+ * handles it. Views and leases flow from the membership service to the data path, and hints flow back.
  */
 import { Reader, Writer } from '../../base/bytes.ts';
 import type { Command, NodeRef } from '../../base/operation.ts';
@@ -29,34 +29,44 @@ import type { MachineStatus } from './status.ts';
 
 type Kinded = { readonly kind: string };
 
-/** @typeParam C state of the data path, @typeParam S state of the membership */
+/**
+ * @typeParam C The state of the data path.
+ * @typeParam S The state of the membership service.
+ */
 export interface Replica<C, S> {
   readonly core: C;
   readonly membership: S;
   readonly port: ViewPort;
-  /** Planted bug M18: nobody has incarnations, every life of a node is its first. */
+  /** Whether bug M18 is injected, which makes every incarnation number 1. */
   readonly isAgeless: boolean;
 }
 
-/** What a data path brings. @typeParam C its state, @typeParam M its messages, @typeParam G ghost */
+/**
+ * The interface of a data path.
+ * @typeParam C Its state.
+ * @typeParam M Its messages.
+ * @typeParam G Its ghost state.
+ */
 export interface DataRules<C extends DataPath, M extends Kinded, G> {
-  /** A node without keys, in no view. */
+  /** Creates a node that has no keys and is not in a view. */
   create(config: Config, incarnation: number): C;
-  /** Before it has a membership. `former`: its state in the life before, if its process lives on. */
+  /**
+   * Runs before the membership service starts. `former` is the previous incarnation's state if the process survived.
+   */
   begin?(core: C, former: C | undefined): void;
   isOwn(message: Kinded): message is M;
   request(core: C, id: number, command: Command, deadlineUs: number): void;
   message(core: C, from: NodeRef, message: M): void;
   timer(core: C, timer: TimerId): void;
   gone(core: C, id: number): void;
-  /** The end of every step, whichever part it concerned. */
+  /** Runs at the end of every step, including membership steps. */
   settle(core: C, input?: Input<unknown, unknown>): void;
   placeOf(core: C): Place;
-  /** A later view, of which it is a member. */
+  /** Installs a newer view that includes this node. */
   install(core: C, view: View): void;
-  /** It is no member any more: answers everyone, forgets everything. */
+  /** Fails all pending requests and discards all data after this node has been removed. */
   stop(core: C): void;
-  /** May it answer and admit requests? */
+  /** Reports whether the node may serve requests. */
   serves(core: C, nowUs: number): boolean;
   status(core: C): Pick<MachineStatus, 'role' | 'keys' | 'counters'> & Partial<MachineStatus>;
   save(core: C, w: Writer): void;
@@ -127,13 +137,13 @@ export function replicaOf<C extends DataPath, M extends Kinded, G, S, MM extends
   };
 }
 
-/** Both parts send through the same sink: each sends its own messages only. */
+/** Both parts share one effects sink, and each sends only its own messages. */
 function enter(core: DataPath, nowUs: number, out: Effects<never, never>): void {
   core.nowUs = nowUs;
   core.out = out;
 }
 
-/** Hints go to the membership within the step that gives them. */
+/** Creates hints that reach the membership service within the same step. */
 function hintsTo<S, M, R, A>(
   membership: Membership<S, M, R, A>,
   state: S,
@@ -147,7 +157,7 @@ function hintsTo<S, M, R, A>(
   };
 }
 
-/** What the membership may do to the data path. */
+/** Creates the port through which the membership service notifies the data path. */
 function portOf<C extends DataPath>(
   core: C,
   data: Pick<DataRules<C, never, never>, 'placeOf' | 'install' | 'stop'>,
@@ -162,7 +172,7 @@ function portOf<C extends DataPath>(
       out.event({ type: isIn ? 'install' : 'leave', detail: { self, view, promoted } });
       if (isIn) return data.install(core, view);
       data.stop(core);
-      // Under this identity it never comes back.
+      // A removed incarnation can never rejoin.
       out.reborn();
     },
     lease(untilUs) {

@@ -1,9 +1,13 @@
-/** Answers to clients that all protocols give. */
+/** Results that all protocols share. */
 import type { ErrorCode, Result } from '../../base/operation.ts';
 
-/** To a blind write, and to whoever changes the members. */
+/** The result of a blind write or a membership command. */
 export const DONE: Result = { type: 'done' };
 
+/**
+ * Builds an error result. The message is part of a step's effects, which traces record and hash, so rewording the
+ * message of a protocol requires a new protocol revision.
+ */
 export function failure(code: ErrorCode, message: string): Result {
   return { type: 'error', code, message };
 }

@@ -1,6 +1,6 @@
 /**
- * Machines whose state is plain data save all of it but their config, which `load` is given again, and what belongs to
- * the step that runs, which the next one sets.
+ * Saves and loads state machines whose state is plain data. The configuration is omitted because `load` receives it,
+ * and so is the step context, because the next step sets it.
  */
 import { fromCanonical, toCanonical } from '../codec/canonical.ts';
 import { type Random, resumeRandom } from '../../base/random.ts';
@@ -8,9 +8,9 @@ import type { Config } from './machine.ts';
 
 interface Plain {
   readonly config: Config;
-  /** Absent, or null: it draws no numbers. */
+  /** The PRNG, if the state machine uses randomness. */
   readonly chance?: Random | null;
-  /** Of the step that runs; absent: it gets them as arguments alone. */
+  /** The time of the current step, if the state machine keeps it in its state. */
   readonly nowUs?: number;
   readonly out?: unknown;
 }

@@ -1,11 +1,11 @@
 /**
- * A membership that does as it is told, for tests and exploration: admin commands install a view or
- * set the lease at one node. Nothing is checked and nothing is agreed on: that is up to the script.
+ * A scripted membership service for tests and exploration. Admin commands install a view or set the lease at one node,
+ * without validation or agreement.
  */
 import { type Membership, type View, firstView } from './membership.ts';
 import { DONE } from './results.ts';
 
-/** What a script may order. `untilUs` is absolute local time. */
+/** A command from the script. `untilUs` is an absolute local time. */
 export type ScriptedCommand =
   | { readonly f: 'view'; readonly view: View }
   | { readonly f: 'lease'; readonly untilUs: number };

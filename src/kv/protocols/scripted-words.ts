@@ -1,4 +1,4 @@
-/** Commands of scripts that play the membership themselves: they install views and set leases. */
+/** The commands with which a script acts as the membership service by installing views and setting leases. */
 import { nodeId } from '../../base/node-name.ts';
 import type { NodeId } from '../../base/operation.ts';
 import { type View, firstView } from './membership.ts';
@@ -9,14 +9,14 @@ import type { ScriptWorld } from './script/script-world.ts';
 import type { ScriptedCommand } from './scripted-membership.ts';
 
 export const SCRIPTED_WORDS = {
-  /** `view 2 n1,n2 [shadow n3] [at n1,n2]`: a view is installed at all nodes, or `at` these, or `at nobody`. */
+  /** `view 2 n1,n2 [shadow n3] [at n1,n2]` installs a view at all nodes, at the listed nodes, or `at nobody`. */
   view: (world, args) => {
     const view = viewOf(world, args);
     const at = args.indexOf('at');
     const places = at < 0 ? world.nodes.map(({ name }) => name) : list(args[at + 1]);
     for (const name of places) if (name !== 'nobody') order(world, name, { f: 'view', view });
   },
-  /** `lease n1 none|50ms|forever`: a lease from now on. */
+  /** `lease n1 none|50ms|forever` sets a lease that starts now. */
   lease: (world, [name, time]) => {
     const lasts = time === 'none' ? -world.nowUs : time === 'forever' ? Infinity : micros(time);
     order(world, name, { f: 'lease', untilUs: world.nowUs + lasts });
@@ -27,7 +27,7 @@ function order(world: ScriptWorld, name: string | undefined, command: ScriptedCo
   world.step(world.node(name), { kind: 'admin', id: 0, command });
 }
 
-/** Views that each world has seen, by epoch: one that is named again is the same. */
+/** The views defined in each cluster, by epoch, so that naming an epoch again yields the same view. */
 const known = new WeakMap<object, View[]>();
 
 function viewOf(world: ScriptWorld, args: readonly string[]): View {

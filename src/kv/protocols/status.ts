@@ -1,14 +1,14 @@
-/** What a machine says of itself, and the document that everybody else reads. */
+/** The status that a state machine reports, and its conversion to the public status document. */
 import type { NodeStatus } from '../../base/operation.ts';
 
 /**
- * As a machine gives it. Whoever has no views and no leases leaves `epoch` and `leaseLeftUs` out; what only
- * this protocol has goes into `facts`.
+ * The status as a state machine reports it. Protocols without views or leases omit `epoch` and `leaseLeftUs`, and
+ * protocol-specific values go into `facts`.
  */
 export type MachineStatus = Omit<NodeStatus, 'epoch' | 'leaseLeftUs'> &
   Partial<Pick<NodeStatus, 'epoch' | 'leaseLeftUs'>>;
 
-/** As everybody reads it: epoch 0 stands for "no views", a lease of null for "needs none". */
+/** Fills in the defaults: epoch 0 means that there are no views, and a null lease means that none is needed. */
 export function nodeStatus(status: MachineStatus): NodeStatus {
   return { ...status, epoch: status.epoch ?? 0, leaseLeftUs: status.leaseLeftUs ?? null };
 }
@@ -16,12 +16,12 @@ export function nodeStatus(status: MachineStatus): NodeStatus {
 type Telling = Pick<NodeStatus, 'role' | 'leader' | 'facts'>;
 
 /**
- * What only its protocol has to tell, in words: `leader, term 3, commit 120`. Empty: nothing.
- * @param width characters at most: what does not fit is left out, the last first
+ * Formats the protocol-specific status, for example `leader, term 3, commit 120`. The result may be empty.
+ * @param width The maximum length. Trailing items are dropped first.
  */
 export function factsText({ role, leader, facts = {} }: Telling, width = Infinity): string {
   const words = Object.entries(facts).map(([name, value]) => `${name} ${value}`);
-  // Where nobody leads, or a fact says it already, the role is no news.
+  // The role is redundant if the protocol has no leader or a fact already states it.
   const isNews = leader !== undefined && !Object.values(facts).includes(role);
   const told = isNews ? [role, ...words] : words;
   while (told.length > 1 && told.join(', ').length > width) told.pop();

@@ -1,7 +1,7 @@
-/** What a protocol adds to a trace: an event of its machine in the words that all traces share. */
+/** Trace annotations, which describe a protocol's events in the vocabulary that all traces share. */
 import type { NodeEvent } from '../../base/trace-event.ts';
 
-/** Without time and place, which the tracer knows. */
+/** An annotation has no time or node, because the tracer adds them. */
 export type Told = WithoutPlace<
   Extract<NodeEvent, { type: 'view' | 'lease' | 'role' | 'log' | 'note' }>
 >;

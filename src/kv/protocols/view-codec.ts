@@ -1,11 +1,11 @@
-/** Views and refs in binary form: for messages, log records and saved states. */
+/** Binary codecs for views and node references, used in messages, log records and saved states. */
 import { type Form, UINT, list, struct } from '../codec/forms.ts';
 import { readList, writeList } from '../codec/compound.ts';
 import { MAX_NODES } from '../../base/node-name.ts';
 import type { NodeId, NodeRef } from '../../base/operation.ts';
 import type { View } from './membership.ts';
 
-/** Ids that no cluster has make the reader fail. */
+/** Encodes a node id. Reading fails for an id that is out of range. */
 export const ID: Form<NodeId> = {
   write: (w, id) => w.uint(id),
   read(r) {
@@ -17,7 +17,9 @@ export const ID: Form<NodeId> = {
 
 export const REF = struct<NodeRef>({ id: ID, inc: UINT });
 
-/** Numbers by id. Objects have such keys in ascending order, however they were made. */
+/**
+ * Encodes a table of numbers by id. JavaScript iterates integer keys in ascending order, so the encoding is canonical.
+ */
 const TABLE: Form<Readonly<Record<NodeId, number>>> = {
   write(w, table) {
     writeList(w, Object.entries(table), (_, [id, x]) => {
@@ -28,7 +30,7 @@ const TABLE: Form<Readonly<Record<NodeId, number>>> = {
   read: (r) => Object.fromEntries(readList(r, () => [r.uint(), r.uint()] as const, MAX_NODES)),
 };
 
-/** Longer lists than a cluster has nodes make the reader fail. */
+/** Encodes a view. Reading fails if it lists more nodes than a cluster can have. */
 export const VIEW = struct<View>({
   epoch: UINT,
   full: list(REF, MAX_NODES),

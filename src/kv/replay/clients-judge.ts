@@ -1,13 +1,13 @@
-/** Judges what the clients of a named trace were told, answer by answer. */
+/** Checks the responses in a named trace for linearizability, one at a time. */
 import type { Command, Result } from '../../base/operation.ts';
 import { follow, PATH_START, type PathState } from '../explore/linearizable-path.ts';
 
-/** Operations that it can judge: blind writes, exchanges and reads. */
+/** The operations that the checker supports: blind writes, exchanges and reads. */
 const JUDGED: ReadonlySet<Command['f']> = new Set(['get', 'set', 'getset']);
 
 export class ClientsJudge {
   readonly #requests = new Map<number, Command>();
-  /** Undefined: nothing more can be judged. */
+  /** The checker state, or undefined after a violation or an unsupported operation. */
   #state: PathState | undefined = PATH_START;
 
   asked(id: number, command: Command): void {
@@ -17,7 +17,7 @@ export class ClientsJudge {
     this.#state = typeof next === 'string' || !JUDGED.has(command.f) ? undefined : next;
   }
 
-  /** False: from here on no order of the operations explains what clients were told. */
+  /** Records a response. Returns false if it makes the history non-linearizable. */
   told(id: number, result: Result): boolean {
     if (this.#state === undefined) return true;
     const next = follow(this.#state, [{ what: 'told', id, result }], this.#requests);

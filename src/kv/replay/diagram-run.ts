@@ -1,6 +1,6 @@
 /**
- * `hermes diagram`: a part of a trace as a message sequence diagram. By default it shows what matters most: the wrong
- * key of an invalid run, or a single update of a valid one.
+ * Implements `hermes diagram`, which draws part of a trace as a message sequence diagram. By default it shows the
+ * offending key of an invalid run, or a single update of a valid one.
  */
 import type { TraceEvent } from '../../base/trace-event.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -12,17 +12,17 @@ import { readRun } from '../../harness/runner/read-run.ts';
 import { clusterTrace, runTrace } from './read-trace.ts';
 
 export interface DiagramRequest {
-  /** As `locate` takes it. */
+  /** The run, in any form that `locate` accepts. */
   readonly run: string | undefined;
   readonly store: string;
-  /** Instead of a run: a running cluster. */
+  /** A running cluster to draw instead of a stored run. */
   readonly cluster?: string | undefined;
-  /** `k3`, or `3`. */
+  /** The key to draw, written as `k3` or `3`. */
   readonly key?: string | undefined;
-  /** Milliseconds since the run began. */
+  /** The start of the time range, in milliseconds since the run began. */
   readonly from?: number | undefined;
   readonly to?: number | undefined;
-  /** Messages about no key as well. */
+  /** Whether to include messages that have no key. */
   readonly all?: boolean;
   readonly rows?: number | undefined;
   readonly svg?: string | undefined;
@@ -42,19 +42,19 @@ interface Stretch {
   readonly key?: string;
   readonly from?: number;
   readonly to?: number;
-  /** One update alone: its timestamp, and the client's operation. */
+  /** The timestamp and the client operation, when a single update is drawn. */
   readonly ts?: string;
   readonly op?: number;
-  /** True: draws messages without a key too, except heartbeats: in protocols with a log none has a key. */
+  /** Whether to draw keyless messages other than heartbeats. In log-based protocols, no message has a key. */
   readonly logged?: true;
 }
 
-/** Time shown after the client's answer, for what the anomaly or update still causes, µs. */
+/** The time in µs shown after the client's response, to include its consequences. */
 const AFTER_US = 200_000;
-/** Time shown before an anomaly, for what led to it, µs. */
+/** The time in µs shown before an anomaly, to include its causes. */
 const BEFORE_US = 20_000;
 
-/** Throws a `UserError` where there is no trace. */
+/** Throws a `UserError` if there is no trace. */
 export async function diagramRun(request: DiagramRequest): Promise<Diagram> {
   const { all = false, rows, svg } = request;
   await expectWritable(svg);
@@ -64,8 +64,8 @@ export async function diagramRun(request: DiagramRequest): Promise<Diagram> {
   const events = await within(await open(), chosen, all ? [] : quiet, all);
   if (events.length === 0)
     throw new UserError(
-      'nothing was traced there.',
-      'Widen --from and --to (milliseconds since the run began), or leave out --key.',
+      'The trace has no events in that range.',
+      'Widen --from and --to (milliseconds since the run began), or omit --key.',
     );
   const title = titleOf(name, chosen);
   const options = {
@@ -88,9 +88,9 @@ export async function diagramRun(request: DiagramRequest): Promise<Diagram> {
 interface Source {
   readonly name: string;
   open(): Promise<AsyncGenerator<TraceEvent>>;
-  /** Where the run is known to be wrong. */
+  /** The part of the trace that contains the anomaly, if there is one. */
   readonly wrong: Stretch | undefined;
-  /** Kinds of its messages that are heartbeats. */
+  /** The message kinds that are heartbeats. */
   readonly quiet: readonly string[];
 }
 
@@ -123,7 +123,7 @@ function askedFor({ key, from, to }: DiagramRequest): Stretch {
   };
 }
 
-/** The first write that a client was told to have happened, from its first message to its last. */
+/** Finds the first acknowledged write and selects it from its first message to its last. */
 async function oneUpdate(events: AsyncGenerator<TraceEvent>): Promise<Stretch> {
   const asked = new Map<string, { from: number; op: number; key: string; ts?: string }>();
   let isLogged = true;
@@ -146,7 +146,7 @@ async function oneUpdate(events: AsyncGenerator<TraceEvent>): Promise<Stretch> {
   return {};
 }
 
-/** Only what will be drawn is kept: a trace may be longer than the memory. */
+/** Keeps only the events that will be drawn, because a trace may not fit in memory. */
 async function within(
   events: AsyncGenerator<TraceEvent>,
   stretch: Stretch,
@@ -167,7 +167,7 @@ async function within(
     }
     if (!all && !stretch.logged && stretch.key !== undefined && isMessage && !('key' in event))
       continue;
-    // A heartbeat is drawn if the node did something because of it.
+    // A heartbeat is drawn only if it caused the node to do something.
     if (heartbeat?.node === event.node && heartbeat.at === event.at && !isMessage)
       kept.push(heartbeat);
     heartbeat = undefined;
@@ -176,7 +176,7 @@ async function within(
   return kept;
 }
 
-/** True: the event belongs to that key, update and request, or names none. */
+/** Reports whether the event concerns the selected key, update and request, or none in particular. */
 function isAbout(event: TraceEvent, { key, ts, op }: Stretch): boolean {
   if (key !== undefined && 'key' in event && event.key !== undefined && event.key !== key)
     return false;

@@ -26,7 +26,7 @@ async function add(path: string, results: object | undefined, changed = 0): Prom
 const names = (runs: readonly { readonly dir: string }[]): string[] =>
   runs.map(({ dir }) => basename(dir).slice(17));
 
-test('the newest first, as many as are wanted, by what they came to', async () => {
+test('lists runs newest first, up to the limit, filtered by verdict', async () => {
   const { runs, more } = await findKept(store, { limit: 3 });
   expect([names(runs), more]).toEqual([['4', '3', '2'], true]);
   expect(runs.map(({ valid }) => valid)).toEqual([null, true, false]);
@@ -38,14 +38,14 @@ test('the newest first, as many as are wanted, by what they came to', async () =
   expect(names((await findKept(store, { limit: 3, verdict: 'valid' })).runs)).toEqual(['3', '1']);
 });
 
-test('to remove: what every wish fits, or what is named', async () => {
+test('selects for removal the named runs, or those that match every filter', async () => {
   expect(names(await chooseKept(store, [], { keep: 1 }))).toEqual(['3', '2', '1']);
   expect(names(await chooseKept(store, [], { keep: 1, verdict: 'valid' }))).toEqual(['1']);
   expect(names(await chooseKept(store, ['2', join(store, 'set')], {}))).toEqual(['2', '4']);
   expect(await chooseKept(store, [], { olderThan: '5200w' })).toEqual([]);
 });
 
-test('nothing is removed without a wish, by a wrong one, or from elsewhere', async () => {
+test('rejects a removal with no filter, an invalid filter, or a run outside the store', async () => {
   await expect(chooseKept(store, [], {})).rejects.toThrow('which runs?');
   await expect(chooseKept(store, [], { olderThan: '7 days' })).rejects.toThrow('is no time');
   await expect(chooseKept(store, ['2'], { keep: 1 })).rejects.toThrow('at once');
@@ -53,12 +53,12 @@ test('nothing is removed without a wish, by a wrong one, or from elsewhere', asy
   await expect(chooseKept(store, [example], {})).rejects.toThrow('are no runs in');
 });
 
-test('a run that goes on stays', async () => {
+test('keeps a run that is still in progress', async () => {
   await add('rmw/20261205T120000Z-5', undefined, Date.now() / 1000);
   expect(names(await chooseKept(store, [], { keep: 0 }))).toEqual(['4', '3', '2', '1']);
 });
 
-test('the link latest leads to the newest run that is left', async () => {
+test('points the latest link at the newest remaining run', async () => {
   await removeRuns(store, [join(store, 'set/20261204T120000Z-4')]);
   expect(await readlink(join(store, 'latest'))).toBe('set/20261203T120000Z-3');
   await removeRuns(store, [join(store, 'set/20261203T120000Z-3')]);

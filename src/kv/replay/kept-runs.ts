@@ -1,4 +1,4 @@
-/** The runs in a store: lists them with their results, and removes them. */
+/** Lists the runs in a store with their results, and removes them. */
 import { lstat, readdir, rm, rmdir, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
@@ -9,21 +9,21 @@ import { readDocument } from '../../harness/runner/read-run.ts';
 
 export interface KeptRun {
   readonly dir: string;
-  /** ISO 8601, UTC. */
+  /** The start time in ISO 8601 format, in UTC. */
   readonly startedAt: string;
   readonly workload: string;
   readonly seed: number | null;
-  /** `hermes with read-while-invalid, 3 nodes, netns`. */
+  /** A description such as `hermes with read-while-invalid, 3 nodes, netns`. */
   readonly what: string;
-  /** Kinds of faults that were planned. */
+  /** The planned fault types. */
   readonly faults: readonly string[];
-  /** Null: it was never judged. */
+  /** The verdict, or null if the run was never checked. */
   readonly valid: boolean | 'unknown' | null;
   readonly ops: number | null;
   readonly bytes: number;
-  /** True: it has no results yet, and something was written within the last minute. */
+  /** Whether the run is in progress: it has no results yet and was written to within the last minute. */
   readonly goesOn: boolean;
-  /** What is wrong with the folder; absent: nothing. */
+  /** A description of the damage to the run directory, if any. */
   readonly broken?: string;
 }
 
@@ -32,7 +32,7 @@ export interface Wanted {
   readonly workload?: string | undefined;
 }
 
-/** The newest runs that fit, and whether there are more. */
+/** Returns the newest matching runs, and whether there are more. */
 export async function findKept(
   store: string,
   { limit, ...wanted }: Wanted & { readonly limit: number },
@@ -48,15 +48,15 @@ export async function findKept(
 }
 
 export interface Unwanted extends Wanted {
-  /** How many of the newest runs that fit are kept. */
+  /** The number of newest matching runs to keep. */
   readonly keep?: number | undefined;
-  /** `30m`, `12h`, `7d`, `4w`. */
+  /** The minimum age, such as `30m`, `12h`, `7d` or `4w`. */
   readonly olderThan?: string | undefined;
 }
 
 /**
- * The runs to remove: those that are named, or all that meet every condition. Runs that still go on are never
- * removed. Throws a `UserError` where nothing is said, or a name stands for no run of the store.
+ * Selects the runs to remove: the named ones, or all that match every filter. Runs in progress are never selected.
+ * Throws a `UserError` if nothing is specified or a name is not a run in the store.
  */
 export async function chooseKept(
   store: string,
@@ -65,11 +65,14 @@ export async function chooseKept(
 ): Promise<KeptRun[]> {
   const nothing = [keep, olderThan, ...Object.values(wanted)].every((wish) => wish === undefined);
   if (named.length > 0 && !nothing)
-    throw new UserError('runs by name and by --flags at once.', 'Leave one of them out.');
+    throw new UserError(
+      'Cannot select runs both by name and by filter.',
+      'Use either run names or flags.',
+    );
   if (named.length === 0 && nothing)
     throw new UserError(
-      'which runs?',
-      'Name them, or say --older-than 7d, --keep 10 or --verdict valid; hermes runs lists them.',
+      'No runs specified.',
+      'Name the runs or use a filter such as --older-than 7d, --keep 10 or --verdict valid. Run hermes runs to list them.',
     );
   const before = Date.now() - (olderThan === undefined ? 0 : ageMs(olderThan));
   const dirs = named.length > 0 ? await namedFolders(store, named) : await runFolders(store);
@@ -86,7 +89,10 @@ async function namedFolders(store: string, names: readonly string[]): Promise<st
   for (const name of names) {
     const { run } = await locate(name, store);
     if (run === undefined || !kept.includes(run.dir))
-      throw new UserError(`${name} is no run in ${store}.`, 'hermes runs lists them.');
+      throw new UserError(
+        `${name} is not a run in ${store}.`,
+        'Run hermes runs to list the stored runs.',
+      );
     dirs.add(run.dir);
   }
   return [...dirs];
@@ -97,7 +103,10 @@ const UNITS_MS = { m: 60e3, h: 3600e3, d: 86_400e3, w: 604_800e3 };
 function ageMs(text: string): number {
   const [, amount, unit] = /^(\d+)([mhdw])$/.exec(text) ?? [];
   if (unit !== undefined) return Number(amount) * UNITS_MS[unit as keyof typeof UNITS_MS];
-  throw new UserError(`--older-than ${text} is no time.`, 'Examples: 30m, 12h, 7d, 4w.');
+  throw new UserError(
+    `Invalid --older-than "${text}": expected a duration.`,
+    'Examples: 30m, 12h, 7d, 4w.',
+  );
 }
 
 function fits({ valid, workload }: KeptRun, wanted: Wanted): boolean {
@@ -108,12 +117,12 @@ function fits({ valid, workload }: KeptRun, wanted: Wanted): boolean {
   );
 }
 
-/** Folders of all runs, the newest first. */
+/** Returns the directories of all runs, newest first. */
 async function runFolders(store: string): Promise<string[]> {
   return (await runsIn(store)).toSorted((a, b) => (basename(a) < basename(b) ? 1 : -1));
 }
 
-/** When a run began, by its folder: `20261222T201357Z-2`; Jepsen's have a zone: `20260303T100000.000+0100`. */
+/** Parses the start time from a directory name such as `20261222T201357Z-2`, or Jepsen's `20260303T100000.000+0100`. */
 function startOf(dir: string): Date {
   const [, day = '', time = '', zone = 'Z'] =
     /^(\d{8})T(\d{6})(?:\.\d+)?([+-]\d{4})?/.exec(basename(dir)) ?? [];
@@ -124,7 +133,7 @@ function startOf(dir: string): Date {
 
 const STILL_MS = 60_000;
 
-/** What the folder of a run tells. A damaged folder is listed with what can still be read. */
+/** Summarizes a run directory. A damaged directory is reported with whatever can still be read. */
 export async function readKept(dir: string): Promise<KeptRun> {
   const files = runFolder(dir);
   const [plan, results, { bytes, changedMs, names }] = await Promise.all([
@@ -149,7 +158,7 @@ export async function readKept(dir: string): Promise<KeptRun> {
   };
 }
 
-/** Names a file that is there and cannot be read, or the lack of a history. */
+/** Describes an unreadable file or a missing history, if there is one. */
 function brokenPart(
   names: readonly string[],
   documents: Readonly<Record<string, object | undefined>>,
@@ -157,10 +166,10 @@ function brokenPart(
   const torn = Object.keys(documents).find(
     (name) => names.includes(name) && documents[name] === undefined,
   );
-  if (torn !== undefined) return `${torn} breaks off`;
+  if (torn !== undefined) return `${torn} is truncated`;
   return names.includes('history.jsonl') || names.includes('plan.json')
     ? undefined
-    : 'there is no history in it';
+    : 'the history is missing';
 }
 
 function whatRan({ system = '?', bugs = [], nodes = [], runtime = '?' }: Partial<Plan>): string {
@@ -182,7 +191,7 @@ async function sizeOf(
   };
 }
 
-/** Removes the folders of runs, and points `latest` to the newest that is left. */
+/** Removes run directories and points `latest` at the newest remaining run. */
 export async function removeRuns(store: string, dirs: readonly string[]): Promise<void> {
   for (const dir of dirs) await rm(dir, { recursive: true, force: true });
   for (const folder of new Set([...dirs.map((dir) => dirname(dir)), store])) {

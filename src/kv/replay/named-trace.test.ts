@@ -2,7 +2,9 @@ import { describe, expect, test } from 'vitest';
 import { FINDINGS } from '../protocols/hermes/findings.ts';
 import { isTraceName, namedTrace, traceNames } from './named-trace.ts';
 
-/** Trace, and the invariants that break while its rule is off; none: nothing moves any more. */
+/**
+ * Each trace and the invariants that it violates with its rule disabled. An empty list indicates a liveness failure.
+ */
 const BROKEN: readonly (readonly [string, string])[] = [
   ['G3', 'I5 I13 I6'],
   ['G4', 'I5 I13 I6'],
@@ -20,7 +22,7 @@ const BROKEN: readonly (readonly [string, string])[] = [
 ];
 
 describe.each(BROKEN)('%s', (name, broken) => {
-  test('with the rule off it goes wrong', async () => {
+  test('fails with the rule disabled', async () => {
     const trace = await namedTrace(name, { rules: 'published' });
     expect(trace.broken.map(({ invariant }) => invariant).join(' ')).toBe(broken);
     const notes = trace.events.filter((event) => event.type === 'note');
@@ -31,12 +33,12 @@ describe.each(BROKEN)('%s', (name, broken) => {
     );
   });
 
-  test('with our rules nothing is wrong', async () => {
+  test('passes with the rule enabled', async () => {
     expect((await namedTrace(name, { rules: 'ours' })).broken).toEqual([]);
   });
 });
 
-test('a message and what becomes of it have one id', async () => {
+test('uses one id for the send and the receipt of a message', async () => {
   const { events } = await namedTrace('F7', { rules: 'published' });
   const sent = new Set(events.flatMap((event) => (event.type === 'send' ? [event.id] : [])));
   const arrived = events.flatMap((e) => (e.type === 'receive' || e.type === 'drop' ? [e.id] : []));
@@ -44,7 +46,7 @@ test('a message and what becomes of it have one id', async () => {
   for (const id of arrived) expect(sent).toContain(id);
 });
 
-test('a trace goes by the numbers of its finding and of its planted bug too', async () => {
+test('finds a trace by the number of its finding or its bug', async () => {
   for (const { id, trace, bugs } of FINDINGS) {
     const found = await namedTrace(trace, { rules: 'published' });
     expect(await namedTrace(id.toLowerCase(), { rules: 'published' })).toEqual(found);
@@ -54,17 +56,17 @@ test('a trace goes by the numbers of its finding and of its planted bug too', as
   expect(await isTraceName('2026-11-21T10-00-00')).toBe(false);
 });
 
-test('a rule that has no script of its own: the same steps without the bug', async () => {
+test('reuses the same steps without the bug when the rule has no script of its own', async () => {
   expect((await namedTrace('M25', { rules: 'published' })).broken).not.toEqual([]);
   expect((await namedTrace('M25', { rules: 'ours' })).broken).toEqual([]);
 });
 
-test('every named script runs under both rules', { timeout: 30_000 }, async () => {
+test('runs every named script under both rule sets', { timeout: 30_000 }, async () => {
   for (const name of await traceNames())
     for (const rules of ['published', 'ours'] as const)
       expect((await namedTrace(name, { rules })).events.length).toBeGreaterThan(3);
 });
 
-test('an unknown name', async () => {
+test('rejects an unknown name', async () => {
   await expect(namedTrace('G99', { rules: 'ours' })).rejects.toThrow('no trace "G99"');
 });

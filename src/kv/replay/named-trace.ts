@@ -1,4 +1,4 @@
-/** The named traces of docs/internals/protocol.md, step by step on the real machines: `hermes replay G3`. */
+/** Runs the named traces of docs/internals/protocol.md step by step on the real state machines, as in `hermes replay G3`. */
 import { globSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -17,21 +17,21 @@ import { Tracer, messageText } from '../trace/tracer.ts';
 import { packageRoot } from '../../harness/runner/build-info.ts';
 import { ClientsJudge } from './clients-judge.ts';
 
-/** `published`: without the rule that the trace is about, as the protocol was published. */
+/** `published` disables the rule that the trace demonstrates, which yields the protocol as published. */
 export type Rules = 'ours' | 'published';
 
 export interface NamedTrace {
   readonly name: string;
-  /** The protocol whose machines took the steps. */
+  /** The name of the protocol that ran the trace. */
   readonly protocol: string;
-  /** Other names of the trace: the finding and the planted bug that it shows. */
+  /** The trace's aliases: the finding and the injectable bug that it demonstrates. */
   readonly also: readonly string[];
   readonly rules: Rules;
-  /** What happens, in a sentence or two. */
+  /** A description in one or two sentences. */
   readonly about: string;
-  /** `at` is the number of the step. */
+  /** The events, whose `at` is the step number. */
   readonly events: readonly ShownEvent[];
-  /** Invariants that broke, in order; none: nothing is wrong. */
+  /** The invariant violations, in order. */
   readonly broken: readonly { readonly invariant: string; readonly message: string }[];
 }
 
@@ -39,12 +39,12 @@ interface OwnedScript extends NamedScript {
   readonly protocol: Protocol;
 }
 
-/** Folders that are not called like their protocol. */
+/** The directories whose names differ from their protocol's. */
 const FOLDERS: Readonly<Record<string, string>> = { paxos: 'multi-paxos' };
 
 let known: Promise<OwnedScript[]> | undefined;
 
-/** All scripts that have a name, protocol by protocol. They are read once. */
+/** Returns the named scripts of all protocols, reading them on first use. */
 function allScripts(): Promise<OwnedScript[]> {
   known ??= readScripts();
   return known;
@@ -63,7 +63,7 @@ async function readScripts(): Promise<OwnedScript[]> {
   return (await Promise.all(scripts)).flat();
 }
 
-/** The names that `namedTrace` knows, in alphabetical and numerical order. */
+/** Returns the names of all traces in natural order. */
 export async function traceNames(): Promise<string[]> {
   const names = new Set((await allScripts()).map(({ name }) => name));
   const word = (name: string): string => name.replace(/\d.*/, '');
@@ -73,7 +73,7 @@ export async function traceNames(): Promise<string[]> {
   );
 }
 
-/** True: it is the name of a trace, or of a finding or bug that one shows (`F1`, `M9`). */
+/** Reports whether a name refers to a trace, or to a finding or bug that one demonstrates (`F1`, `M9`). */
 export async function isTraceName(name: string): Promise<boolean> {
   return (await allScripts()).some((script) => goesBy(script, name));
 }
@@ -91,8 +91,8 @@ export async function namedTrace(
   const [first] = scripts;
   if (first === undefined)
     throw new UserError(
-      `There is no trace "${name}".`,
-      `Known: ${(await traceNames()).join(' ')}.`,
+      `Unknown trace "${name}".`,
+      `Available traces: ${(await traceNames()).join(' ')}.`,
     );
   const ruled = rules === 'ours';
   const written = scripts.find((s) => s.ruled === ruled);
@@ -106,9 +106,9 @@ export async function namedTrace(
     try {
       runner.run(command);
     } catch (error) {
-      // With the rule, the steps of the counterexample cannot all happen: the trace ends at the first that cannot.
+      // With the rule enabled, some step of the counterexample becomes impossible, and the trace ends there.
       if (script === written || !(error instanceof TypeError)) throw error;
-      recorder.remark(`with the rule it ends here: ${error.message}`);
+      recorder.remark(`with the rule enabled, the trace ends here: ${error.message}`);
       break;
     }
   }
@@ -119,7 +119,7 @@ export async function namedTrace(
   return { name: script.name, protocol: first.protocol.name, also, rules, about, events, broken };
 }
 
-/** A trace with at least this many events is drawn without the steps that prepare it; only who led is kept. */
+/** A trace with at least this many events is drawn without its setup steps, except for role changes. */
 const STORY = 10;
 
 function storyOf(events: readonly ShownEvent[], before: number): readonly ShownEvent[] {
@@ -127,7 +127,7 @@ function storyOf(events: readonly ShownEvent[], before: number): readonly ShownE
   return events.filter(({ type }, i) => i >= before || type === 'role');
 }
 
-/** Turns what happens in a script into trace events. */
+/** Converts the events of a script into trace events. */
 class Recorder implements ScriptWatcher {
   readonly events: ShownEvent[] = [];
   readonly broken: { invariant: string; message: string }[] = [];
@@ -178,7 +178,7 @@ class Recorder implements ScriptWatcher {
     const name = node.name as NodeName;
     this.#tracer(name).reply(this.#at, id, result);
     if (this.#judge.told(id, result)) return;
-    const message = `what c${nodeId(name) as NodeId} was told last fits into no order of the operations`;
+    const message = `the last response to c${nodeId(name) as NodeId} is not consistent with any linearization`;
     this.broken.push({ invariant: 'linearizable', message });
     this.#notes.push({ type: 'note', at: this.#at, node: name, text: `linearizable: ${message}` });
   }
@@ -214,7 +214,7 @@ class Recorder implements ScriptWatcher {
     this.remark(`${invariant}: ${message}`);
   }
 
-  /** Adds a note at the node where something happened last. */
+  /** Adds a note at the most recently active node. */
   remark(text: string): void {
     this.events.push({ type: 'note', at: this.#at, node: this.#last, text });
   }

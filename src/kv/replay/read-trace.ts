@@ -1,4 +1,4 @@
-/** A trace as it was written, event by event. */
+/** Reads a recorded trace event by event. */
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { TraceEvent } from '../../base/trace-event.ts';
@@ -8,16 +8,16 @@ import { NODE_TRACE } from '../target/replica.ts';
 import type { RunFolder } from '../../history/store.ts';
 import { gathered, traceLines } from '../trace/gather-trace.ts';
 
-/** The trace of a run. Throws a `UserError` where none was written. */
+/** Opens the trace of a run. Throws a `UserError` if the run was not traced. */
 export async function runTrace(run: RunFolder): Promise<AsyncGenerator<TraceEvent>> {
   if (await isFile(run.trace)) return traceLines(run.trace);
   throw new UserError(
-    `${run.dir} holds no trace.jsonl: nothing was traced.`,
-    'Run it with a trace: hermes fuzz --trace.',
+    `${run.dir} has no trace.jsonl: the run was not traced.`,
+    'Record a trace with hermes fuzz --trace.',
   );
 }
 
-/** What the replicas of a running cluster have traced so far. Throws a `UserError` where none writes a trace. */
+/** Opens the merged traces of a running cluster's replicas. Throws a `UserError` if none is tracing. */
 export async function clusterTrace(name: string): Promise<AsyncGenerator<TraceEvent>> {
   const dir = clusterDir(name);
   const [logs, data] = await Promise.all([namesIn(FILES.logs(dir)), namesIn(join(dir, 'data'))]);
@@ -29,8 +29,8 @@ export async function clusterTrace(name: string): Promise<AsyncGenerator<TraceEv
   }
   if (files.length > 0) return gathered(files, { beganUs: await firstAt(files), keyPrefix: '' });
   throw new UserError(
-    `no replica of cluster ${name} writes a trace.`,
-    'Switch it on: "trace on" in hermes repl, or hermes cluster up --trace.',
+    `No replica of cluster ${name} is writing a trace.`,
+    'Enable tracing with "trace on" in hermes repl, or with hermes cluster up --trace.',
   );
 }
 

@@ -1,4 +1,4 @@
-/** Runs that earlier versions recorded: they are replayed and shrunk as they were. */
+/** Checks that runs recorded by earlier versions still replay and shrink. */
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -17,7 +17,7 @@ cpSync(fileURLToPath(new URL('recorded/long-values', import.meta.url)), run, { r
 
 const never = new AbortController().signal;
 
-/** What was written, in order. */
+/** Returns the written values in order. */
 function written(events: readonly HistoryEvent[]): Value[] {
   return events.flatMap(({ type, f, value }) => {
     if (type !== 'invoke' || f === 'read' || f === 'add') return [];
@@ -25,7 +25,7 @@ function written(events: readonly HistoryEvent[]): Value[] {
   });
 }
 
-test('a plan of the time before short values makes the values that it made', async () => {
+test('a plan that predates short values generates its original values', async () => {
   const { result, before } = await replayRun(
     { run, store, system: undefined },
     {
@@ -45,7 +45,7 @@ test('a plan of the time before short values makes the values that it made', asy
   expect(again[0]).toBe(2 ** 24);
 }, 60_000);
 
-test('and shrinks', async () => {
+test('a plan that predates short values can be shrunk', async () => {
   const { before, after, files } = await shrinkRun({
     run,
     store,

@@ -41,7 +41,7 @@ test('a trace of 055db73 replays without a deviation', async () => {
 });
 
 test('a trace of 953d43a deviates in one step, under older rules', async () => {
-  // There n2 proposes a view without having just heard from one of its full members, which could lose data.
+  // In that step, n2 proposes a view without a recent heartbeat from one of its full members, which could lose data.
   const run = await unpack('953d43a');
   expect(await replayTrace(run, store)).toMatchObject({
     valid: 'unknown',
@@ -61,7 +61,7 @@ test('the same deviation under the current revision is invalid', async () => {
   expect(await replayTrace(run, store)).toMatchObject({ valid: false });
 });
 
-test('a simulated run of another version that takes another course is unknown', async () => {
+test('a simulated run from another version is unknown if its replay diverges', async () => {
   const setup = await prepareTest({ runtime: 'sim', nodes: 3, ops: 20, nemesis: ['none'] });
   const never = new AbortController().signal;
   const check = { timeLimitS: undefined, memoryMb: undefined };

@@ -1,6 +1,6 @@
 /**
- * `hermes replay RUN`: repeats a recorded run. A simulated run is the same to the last byte. A real one has the same
- * plan and seed, but its timing differs.
+ * Implements `hermes replay RUN`, which repeats a recorded run. A simulated run is reproduced exactly; a real one has
+ * the same plan and seed but different timing.
  */
 import { buildInfo } from '../../harness/runner/build-info.ts';
 import {
@@ -16,29 +16,29 @@ import { type Scenario, type Seen, planOf, seenIn } from './scenario.ts';
 import { setupOf } from '../../harness/runner/setup-of.ts';
 
 export interface ReplayRequest {
-  /** As `locate` takes it. */
+  /** The run, in any form that `locate` accepts. */
   readonly run: string | undefined;
   readonly store: string;
-  /** Path of the target, if it is not where it was. */
+  /** The path of the target, if it has moved since the run. */
   readonly system: string | undefined;
 }
 
 export interface Replayed {
   readonly result: FuzzResult;
-  /** The run that was repeated. */
+  /** The directory of the original run. */
   readonly of: string;
-  /** Its recorded verdict; null: it did not come to an end. */
+  /** The recorded verdict, or null if the original run did not finish. */
   readonly before: boolean | 'unknown' | null;
-  /** Simulated runs: the same to the last byte. Null: a real run, or there is nothing to compare with. */
+  /** Whether a simulated run was reproduced exactly. It is null for a real run or if there is no hash to compare. */
   readonly same: boolean | null;
   /** Whether the run was recorded by another version, whose protocols or simulator may behave differently. */
   readonly otherVersion: boolean;
   readonly notes: readonly string[];
-  /** For a scenario: what its reads returned. */
+  /** The results of the reads, when a scenario was replayed. */
   readonly seen?: readonly Seen[];
 }
 
-/** Throws a `UserError` for what a person can mend. */
+/** Throws a `UserError` if the run or its target cannot be loaded. */
 export async function replayRun(
   request: ReplayRequest,
   options: Omit<FuzzRunOptions, 'plan' | 'store'>,
@@ -59,13 +59,13 @@ export async function replayRun(
     otherVersion,
     notes: otherVersion
       ? [
-          `the run was made by version ${plan.version} (${plan.commit}); this is ${version} (${commit})`,
+          `the run was recorded by version ${plan.version} (${plan.commit}); this is ${version} (${commit})`,
         ]
       : [],
   };
 }
 
-/** Runs the steps of a scenario, on replicas of the protocol that was asked for. */
+/** Runs a scenario on replicas of the requested protocol. */
 export async function replayScenario(
   path: string,
   scenario: Scenario,
@@ -80,7 +80,7 @@ export async function replayScenario(
   return { result, of: path, before: null, same: null, otherVersion: false, notes: [], seen };
 }
 
-/** The result beside the verdict, in words. */
+/** Formats the comparison with the original run, which is printed next to the verdict. */
 export function replayText(replayed: Replayed): string {
   const { of, before, same, otherVersion, result, notes, seen } = replayed;
   if (seen !== undefined)
@@ -91,11 +91,11 @@ export function replayText(replayed: Replayed): string {
       .join('\n');
   const said =
     same === true
-      ? `✔ the same as ${of}, to the last byte (trace ${result.results.traceHash})`
+      ? `✔ identical to ${of} (trace ${result.results.traceHash})`
       : same === false
         ? otherVersion
-          ? `? not the same as ${of}, which was recorded under the rules of another version`
-          : `✘ not the same as ${of}: its trace is another`
-        : `  again        ${of}: ${before === null ? 'it had no verdict' : `it was ${before === true ? 'valid' : before === false ? 'invalid' : 'unknown'}`}`;
+          ? `? differs from ${of}, which was recorded by another version`
+          : `✘ differs from ${of}: the trace hashes do not match`
+        : `  replay of    ${of}: ${before === null ? 'it had no verdict' : `it was ${before === true ? 'valid' : before === false ? 'invalid' : 'unknown'}`}`;
   return [said, ...notes.map((note) => `  note         ${note}`)].join('\n');
 }

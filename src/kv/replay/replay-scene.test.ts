@@ -1,4 +1,4 @@
-/** Links to the page open in the terminal: stories that were found elsewhere, too. */
+/** Checks that playground links can be replayed in the terminal, including links to recorded traces. */
 import { expect, test } from 'vitest';
 import { formatScene, parseScene, sceneOf } from '../scene/scene.ts';
 import { parseRun } from '../sim/show.ts';
@@ -7,7 +7,7 @@ import { namedTrace } from './named-trace.ts';
 import { isScene, replayScene } from './replay-scene.ts';
 import { sceneOfTrace } from './told-trace.ts';
 
-test('a finding goes through its link, and is wrong at its last broken rule', async () => {
+test('round-trips a finding through its link and fails at its last violated invariant', async () => {
   const scene = sceneOfTrace(await namedTrace('G3', { rules: 'published' }));
   const text = formatScene(scene as NonNullable<typeof scene>);
   const packed = await packScene(text);
@@ -20,7 +20,7 @@ test('a finding goes through its link, and is wrong at its last broken rule', as
   expect(replayed.diagram).toContain('append r');
 });
 
-test('a list of steps is a scene, and ends where clients saw it', async () => {
+test('replays a schedule as a scene that ends at the anomalous response', async () => {
   const run = parseRun(`world ${JSON.stringify(WORLD)}
 1 @1 request n1 c0 write k0 1
 2 @2 deliver 1>n2
@@ -31,7 +31,7 @@ test('a list of steps is a scene, and ends where clients saw it', async () => {
   expect(await replayScene(text)).toMatchObject({ valid: false, step: 4 });
 });
 
-/** n1 needs an acknowledgement too few: n3 has not heard of the write when it is done. */
+/** n1 commits with one acknowledgement missing, so n3 has not seen the write when it completes. */
 const WORLD = {
   protocol: 'hermes-fixed',
   nodes: 3,
@@ -42,6 +42,6 @@ const WORLD = {
   keys: ['register'],
 };
 
-test('names of runs are no scenes', () => {
+test('does not mistake run names for scenes', () => {
   expect(['G3', '7', 'histories/rmw/latest'].filter(isScene)).toEqual([]);
 });

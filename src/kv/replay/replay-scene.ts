@@ -1,33 +1,33 @@
-/** `hermes replay SCENE`: what the page for browsers plays, in a terminal. A scene is the link to it, or its text. */
+/** Implements `hermes replay SCENE`, which plays a playground scene in the terminal, given its link or its text. */
 import { playScene } from '../scene/play-scene.ts';
 import { formatScene, parseScene, type Scene } from '../scene/scene.ts';
 import { drawText } from '../../base/diagram/draw-text.ts';
 import { pageLink } from '../scene/page-text.ts';
 import { packScene, unpackScene } from '../scene/scene-link.ts';
 
-/** Steps to play at most. A scene in which nothing went wrong by then counts as right. */
+/** The maximum number of steps to play. A scene without an anomaly by then counts as valid. */
 const MOST_STEPS = 400;
-/** Steps to draw of a scene that is right. */
+/** The number of steps to draw for a valid scene. */
 const DRAWN = 30;
 
 export interface ReplayedScene {
   readonly scene: string;
-  /** False: a client got a wrong answer. */
+  /** Whether all client responses were correct. */
   readonly valid: boolean;
-  /** The step that showed it, or the last one that was looked at. */
+  /** The step that exposed the anomaly, or else the last step played. */
   readonly step: number;
   readonly why: string | null;
   readonly diagram: string;
-  /** Address that plays it in a browser. */
+  /** The URL that plays the scene in a browser. */
   readonly page: string;
 }
 
-/** True: the text is a scene, not the name of a run. */
+/** Reports whether the text is a scene rather than the name of a run. */
 export function isScene(text: string): boolean {
   return /(^|#)(protocol|run|told|z)=/.test(text);
 }
 
-/** Throws a `UserError` for a text that is no scene. */
+/** Throws a `UserError` if the text is not a valid scene. */
 export async function replayScene(text: string): Promise<ReplayedScene> {
   const scene = parseScene(await unpackScene(text.slice(text.indexOf('#') + 1)));
   const stage = playScene(scene);

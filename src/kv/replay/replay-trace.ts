@@ -1,4 +1,7 @@
-/** `hermes replay --trace`: repeats the recorded steps of real replicas with fresh machines, and compares. */
+/**
+ * Implements `hermes replay --trace`, which feeds the recorded inputs of real replicas to fresh state machines and
+ * compares their effects.
+ */
 import { count, plural } from '../../base/figures.ts';
 import { loadProtocol } from '../protocols/protocols.ts';
 import { type Taken, TakeAgain } from '../trace/take-again.ts';
@@ -11,7 +14,7 @@ export interface TraceReplay extends Taken {
   readonly trace: string;
 }
 
-/** Throws a `UserError` where there is no trace, or nothing in it that can be taken again. */
+/** Throws a `UserError` if there is no trace or it has no replayable steps. */
 export async function replayTrace(run: string | undefined, store: string): Promise<TraceReplay> {
   const { folder } = await readRun(run, store);
   const again = new TakeAgain(loadProtocol);
@@ -25,17 +28,17 @@ function decideVerdict({ steps, deviations }: Taken): TraceReplay['valid'] {
   return deviations.every(({ revision }) => revision !== undefined) ? 'unknown' : false;
 }
 
-/** The result in words. */
+/** Formats the result for the terminal. */
 export function traceReplayText({ valid, lives, steps, bytes, deviations }: TraceReplay): string {
-  if (steps === 0) return '? the trace holds no step of a replica';
-  const what = `${plural(lives, 'life', 'lives')} of replicas, ${plural(steps, 'step')}`;
+  if (steps === 0) return '? the trace contains no replica steps';
+  const what = `${plural(lives, 'replica incarnation')}, ${plural(steps, 'step')}`;
   if (deviations.length === 0)
-    return `✔ ${what}: fresh machines, given what was recorded, ask for the same, byte for byte (${count(bytes)} bytes)`;
+    return `✔ ${what}: replaying the recorded inputs reproduced the recorded effects exactly (${count(bytes)} bytes)`;
   const revision = valid === 'unknown' ? deviations[0]?.revision : undefined;
   return [
     revision === undefined
-      ? `✘ ${what}: ${plural(deviations.length, 'life', 'lives')} that a fresh machine does not repeat`
-      : `? the trace was recorded under ${revision.recorded < revision.current ? 'older' : 'newer'} rules (protocol revision ${revision.recorded}; this version has ${revision.current}), so its deviations prove no error. Replay it with the commit named in its plan.json.`,
+      ? `✘ ${what}: the replay deviated in ${plural(deviations.length, 'incarnation')}`
+      : `? the trace was recorded under ${revision.recorded < revision.current ? 'older' : 'newer'} rules (protocol revision ${revision.recorded}; this version has ${revision.current}), so its deviations do not indicate a bug. Replay it with the commit named in its plan.json.`,
     ...deviations.map(
       ({ node, incarnation, step, at, what: how }) =>
         `  ${node}, incarnation ${incarnation}, step ${count(step)}, ${(at / 1000).toFixed(3)} ms: ${how}`,

@@ -1,4 +1,4 @@
-/** Scenarios of nwtnni/paxos run as they stand. */
+/** Checks that the scenario files of nwtnni/paxos run unmodified. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -18,7 +18,7 @@ function read(text: string | Buffer): Promise<Scenario | undefined> {
   return readScenario(path);
 }
 
-test('messages outlive the server that took them', async () => {
+test('messages survive a crash of the server that accepted them', async () => {
   const scenario = (await readScenario(EXAMPLE)) as Scenario;
   const never = new AbortController().signal;
   const { result, seen } = await replayScenario(
@@ -43,7 +43,7 @@ test('messages outlive the server that took them', async () => {
   ]);
 }, 60_000);
 
-test('who is not started is down, and who crashes twice is down once', async () => {
+test('treats an unstarted server as down, and a repeated crash as one outage', async () => {
   const steps = [
     { type: 'Start', id: 0, port: 1, count: 3 },
     { type: 'Start', id: 1, port: 2, count: 3 },
@@ -60,7 +60,7 @@ test('who is not started is down, and who crashes twice is down once', async () 
   ]);
 });
 
-test('it is read as editors of Windows write it, and nothing else is taken for one', async () => {
+test('reads Windows text encodings, and does not mistake other files for scenarios', async () => {
   const text = '[{"type":"Start","id":0,"port":1,"count":1}]';
   expect(await read(Buffer.from(`\uFEFF${text}`, 'utf16le'))).toEqual(await read(text));
   expect(await read('[]')).toBeUndefined();

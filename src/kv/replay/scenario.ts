@@ -1,7 +1,7 @@
 /**
- * The scenario files of nwtnni/paxos: a list of steps, one after the other, for a chat room on several servers. They
- * become a plan like that of any run: each message is an element that is appended to one list, and a crash is a kill
- * that lasts until the server is started again.
+ * Reads the scenario files of nwtnni/paxos, which list the steps of a replicated chat room. A scenario becomes an
+ * ordinary plan: each message is appended to a single list, and a crash is a kill that lasts until the server is
+ * started again.
  */
 import { readFile } from 'node:fs/promises';
 import { nodeName } from '../../base/node-name.ts';
@@ -14,7 +14,7 @@ import { makePlan } from '../../harness/plan/make-plan.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
 import type { TestSetup } from '../../harness/plan/test-setup.ts';
 
-/** Time between two steps that do not say how long they take, ns. */
+/** The time in ns between steps that have no explicit duration. */
 const STEP_NS = 1e6;
 
 const TYPES = ['Start', 'Connect', 'Disconnect', 'Put', 'Get', 'Crash', 'Sleep'] as const;
@@ -29,14 +29,14 @@ interface ScenarioStep {
 
 export interface Scenario {
   readonly nodes: number;
-  /** Message n is at place n - 1. */
+  /** The message texts. Message n is at index n − 1. */
   readonly messages: readonly string[];
   readonly operations: readonly PlannedOperation[];
   readonly faults: readonly Fault[];
   readonly lastsNs: number;
 }
 
-/** Undefined: the file is no scenario. Throws a `UserError` for a scenario with an unknown step. */
+/** Returns undefined if the file is not a scenario. Throws a `UserError` for a scenario with an invalid step. */
 export async function readScenario(path: string): Promise<Scenario | undefined> {
   if (!/\.json$/i.test(path)) return undefined;
   const bytes = await readFile(path).catch(() => undefined);
@@ -57,7 +57,7 @@ function isStep(step: unknown): boolean {
   return typeof (step as Partial<ScenarioStep> | null)?.type === 'string';
 }
 
-/** Throws a `UserError` on what is missing. */
+/** Validates a step and fills in its defaults. Throws a `UserError` if a required field is missing. */
 function complete(step: Partial<ScenarioStep>, at: number): ScenarioStep {
   const { type, id = 0, count = 0, ms = 0, message = '' } = step;
   const needs = type === 'Start' ? ['id', 'count'] : type === 'Sleep' ? ['ms'] : ['id'];
@@ -70,16 +70,19 @@ function complete(step: Partial<ScenarioStep>, at: number): ScenarioStep {
   if (known && odd === undefined && isWhole)
     return { type: type as ScenarioStep['type'], id, count, ms, message };
   const wrong = known
-    ? `has no ${odd === undefined ? 'text as its message' : `whole number as its ${odd}`}`
-    : `is a "${String(type)}"`;
-  throw new UserError(`step ${at + 1} of the scenario ${wrong}.`, `Steps: ${TYPES.join(', ')}.`);
+    ? `needs ${odd === undefined ? 'a string as its message' : `a non-negative integer as its ${odd}`}`
+    : `has the unknown type "${String(type)}"`;
+  throw new UserError(
+    `Step ${at + 1} of the scenario ${wrong}.`,
+    `Step types: ${TYPES.join(', ')}.`,
+  );
 }
 
 function scenarioOf(steps: readonly ScenarioStep[]): Scenario {
   const nodes = Math.max(1, ...steps.map(({ id, count }) => Math.max(id + 1, count)));
   const messages: string[] = [];
   const operations: PlannedOperation[] = [];
-  /** Servers that are down, and since when, ns. At the beginning all are down. */
+  /** The time in ns since which each stopped server has been down. All servers start out down. */
   const down = new Map(Array.from({ length: nodes }, (_, id) => [id, 0]));
   const faults: Fault[] = [];
   const start = (id: number, atNs: number): void => {
@@ -95,7 +98,7 @@ function scenarioOf(steps: readonly ScenarioStep[]): Scenario {
     else if (type === 'Get') operations.push({ client: id, atNs, f: 'read', key: 0, value: null });
     else if (type === 'Put')
       operations.push({ client: id, atNs, f: 'append', key: 0, value: messages.push(message) });
-    // Servers that are started together have nothing to wait for.
+    // The initial Start steps all happen at time 0.
     atNs += type === 'Sleep' ? ms * 1e6 : type === 'Start' && operations.length === 0 ? 0 : STEP_NS;
   }
   for (const id of [...down.keys()]) start(id, atNs);
@@ -107,7 +110,7 @@ function killOf(id: number, node: number, atNs: number, toNs: number): Fault {
   return { id, kind: 'kill', shape: 'one', atNs, forNs: toNs - atNs, ...struck };
 }
 
-/** The plan that takes exactly these steps. */
+/** Builds the plan that executes exactly these steps. */
 export function planOf({ nodes, operations, faults, lastsNs }: Scenario, setup: TestSetup): Plan {
   const plan = makePlan({ ...setup.request, nodes, concurrency: '1n', keys: 1 }, 1, setup.context);
   const { timeLimitMs } = plan;
@@ -121,7 +124,7 @@ export function planOf({ nodes, operations, faults, lastsNs }: Scenario, setup: 
   };
 }
 
-/** What a `Get` saw, as messages of the file. */
+/** The result of a `Get` step, as message texts from the file. */
 export interface Seen {
   readonly node: string;
   readonly atMs: number;
@@ -134,7 +137,7 @@ export function seenIn(
 ): readonly Seen[] {
   const reads = events.filter(({ f }) => f === 'read');
   const gets = operations.filter(({ f }) => f === 'read').length;
-  // The reads after these are the last ones, of every key on every node.
+  // Any later reads are the final reads of every key on every node.
   const asked = new Set(reads.filter(({ type }) => type === 'invoke').slice(0, gets));
   return [...asked].flatMap((invoke) => {
     const answer = reads.find((e) => e.process === invoke.process && e.index > invoke.index);

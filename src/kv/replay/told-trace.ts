@@ -1,13 +1,13 @@
-/** Scenes for browsers, made of named traces and explored paths, with the step at which they went wrong. */
+/** Converts named traces and explorer counterexamples into playground scenes, marking the step that fails. */
 import type { Counterexample } from '../explore/explore.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { protocolNamed } from '../scene/protocol-named.ts';
 import { type Scene, toldScene } from '../scene/scene.ts';
 import type { NamedTrace } from './named-trace.ts';
 
-/** Undefined: nothing goes wrong in it. */
+/** Returns undefined if the trace has no violation. */
 export function sceneOfTrace(trace: NamedTrace): Scene | undefined {
-  // The last broken invariant is the outcome; those before lead to it.
+  // The last violation is the outcome, and the earlier ones lead up to it.
   const last = trace.broken.at(-1);
   if (last === undefined) return undefined;
   const { invariant, message } = last;
@@ -22,7 +22,7 @@ export function sceneOfTrace(trace: NamedTrace): Scene | undefined {
   });
 }
 
-/** The scene of a shortest path to a wrong state, which its last step reaches. */
+/** Builds the scene for a counterexample, whose last step reaches the violation. */
 export function sceneOfPath(
   protocol: string,
   { about, again }: { readonly about: string; readonly again: string },

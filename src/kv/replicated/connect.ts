@@ -1,4 +1,4 @@
-/** A client of a replicated state machine. */
+/** A client for a replicated state machine. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DEFINITE } from '../../base/outcomes.ts';
 import { Definite } from '../../base/operation.ts';
@@ -7,27 +7,27 @@ import type { Reply } from '../../harness/wire/resp.ts';
 import { addressOf } from './serve.ts';
 import { fromBytes, toBytes } from './state-machine.ts';
 
-/** Between two tries, ms. */
+/** The delay between attempts, in ms. */
 const AGAIN_MS = 100;
 
 export interface ConnectOptions {
-  /** How long a command or a question may take, ms. Default: 10,000. */
+  /** The timeout for a command or a query, in ms. The default is 10,000. */
   readonly timeoutMs?: number;
 }
 
-/** A connection to whichever replica answers. */
+/** A connection that fails over between replicas. */
 export interface Connection<C, A, Q, B> {
   /**
-   * Carries out a command, once. Rejects with a `Definite` error if it was not and never will be; with any other if
-   * nobody knows: then it may have been, or may be still.
+   * Executes a command at most once. It rejects with a `Definite` error if the command did not and never will take
+   * effect. Any other error is indeterminate: the command may have taken effect, or may still do so.
    */
   do(command: C): Promise<A>;
-  /** Asks a question. The answer holds all commands that were over before it was asked. */
+  /** Runs a linearizable query, whose result reflects every command that completed before the query began. */
   ask(question: Q): Promise<B>;
   close(): void;
 }
 
-/** @param replicas addresses for clients, `host:port`; the first that answers is used, and the next when it is gone */
+/** @param replicas The client addresses, as `host:port`. The first reachable one is used until it fails. */
 export function connect<C = unknown, A = unknown, Q = unknown, B = unknown>(
   replicas: readonly string[],
   { timeoutMs = 10_000 }: ConnectOptions = {},
@@ -51,7 +51,7 @@ export function connect<C = unknown, A = unknown, Q = unknown, B = unknown>(
     open = undefined;
   };
 
-  /** `safe`: it may be asked twice. */
+  /** `idempotent` means that the request may safely be retried after an indeterminate failure. */
   const request = async (words: readonly (string | Buffer)[], safe: boolean): Promise<unknown> => {
     const signal = AbortSignal.timeout(timeoutMs);
     for (;;) {
@@ -84,7 +84,7 @@ export function connect<C = unknown, A = unknown, Q = unknown, B = unknown>(
   const read = (reply: Reply, safe: boolean): Outcome => {
     if (reply.type !== 'error') return { value: valueOf(reply) };
     const { code, message } = reply;
-    // Nothing has happened there, and another replica may serve.
+    // The request had no effect on this replica, so another one may serve it.
     const isElsewhere = DEFINITE.has(code) && code !== 'ERR';
     if (isElsewhere) leave();
     const error = DEFINITE.has(code) ? new Definite(message) : new Error(message);
@@ -107,7 +107,7 @@ function valueOf(reply: Reply): unknown {
 async function within<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   signal.throwIfAborted();
   const late = Promise.withResolvers<never>();
-  const abort = (): void => late.reject(new Error('no answer in time'));
+  const abort = (): void => late.reject(new Error('The request timed out'));
   signal.addEventListener('abort', abort, { once: true });
   try {
     return await Promise.race([promise, late.promise]);

@@ -1,4 +1,4 @@
-/** One replica of a state machine, in the process of whoever calls. */
+/** Runs one replica of a state machine in the caller's process. */
 import { randomInt } from 'node:crypto';
 import { readdir } from 'node:fs/promises';
 import { nodeName } from '../../base/node-name.ts';
@@ -17,60 +17,64 @@ import { ReplicaHost } from '../server/replica-host.ts';
 import { loadProtocol } from '../protocols/protocols.ts';
 import { type StateMachine, overBytes } from './state-machine.ts';
 
-/** Protocols that order commands in a log on disk. */
+/** The protocols that order commands in a durable log. */
 const LOGS = ['raft', 'paxos', 'zab'] as const;
 
 export interface ServeOptions {
-  /** Number of this replica, from 1. */
+  /** The one-based id of this replica. */
   readonly id: number;
-  /** Where the replicas reach each other, `host:port` by number, this one too. The same for all. */
+  /** The peer address (`host:port`) of every replica by id, including this one. It must be the same on all replicas. */
   readonly replicas: Readonly<Record<number, string>>;
-  /** Where clients reach this one, `host:port`. */
+  /** The address (`host:port`) on which this replica accepts clients. */
   readonly listen: string;
-  /** Folder of this replica: who it is, and its log. */
+  /** The data directory, which holds this replica's identity and its log. */
   readonly data: string;
   /**
-   * Where the log is kept: in a file of the folder, in memory, or in what you bring. With `memory` no update waits for a
-   * disk, and a replica whose process ends has forgotten what it promised: started again, it knows that by its folder,
-   * and stays silent (`lost`), so that nothing wrong comes of it. Default: `file`.
+   * Where the log is stored: in a file in the data directory (the default), in memory, or in a custom log. With
+   * `memory`, updates never wait for a disk, but a replica loses its promises when its process exits. After a restart
+   * it detects this from its data directory and stays out of the protocol (`lost`), which preserves safety.
    */
   readonly storage?: 'file' | 'memory' | ReplicaLog;
   readonly machine: StateMachine<never, unknown, never, unknown>;
   /**
-   * True at the very first start of the replicas, and only then. A replica that lost its folder has forgotten what it
-   * promised to others, and must not take part as if it were new. Default: false.
+   * Set this only for the very first start of the cluster. A replica that has lost its data directory has also lost its
+   * promises and must not take part as if it were new. The default is false.
    */
   readonly begin?: boolean;
-  /** Default: `raft`. */
+  /** The replication protocol. The default is `raft`. */
   readonly protocol?: (typeof LOGS)[number];
-  /** A word that all replicas know, and nobody else. Without it they listen on this machine alone. */
+  /** A secret shared by all replicas. Without it, all peer addresses must be loopback addresses. */
   readonly secret?: string;
-  /** Gets lines of log. Default: nobody does. */
+  /** Receives log output, which is discarded by default. */
   readonly log?: (lines: string) => void;
 }
 
-/** A replica that runs. */
+/** A running replica. */
 export interface Served {
-  /** What it says of itself: `serving` and who leads, among other things. */
+  /** Returns the replica's state (such as `serving`), its role and the current leader. */
   status(): { readonly state: string; readonly role: string; readonly leader?: string };
-  /** Everything that was promised is on disk when this resolves. */
+  /** Stops the replica. All of its promises are durable when this resolves. */
   stop(): Promise<void>;
 }
 
-/** Starts a replica. Throws an error with a sentence on what is wrong with the options, the folder or a port. */
+/** Starts a replica. Throws a descriptive error if an option, the data directory or a port is unusable. */
 export async function serve(options: ServeOptions): Promise<Served> {
   const { id, replicas, data, protocol: name = 'raft', begin = false, secret } = options;
   const { storage = 'file' } = options;
   const protocol = LOGS.includes(name) ? loadProtocol(name) : undefined;
   if (protocol === undefined)
-    throw new UserError(`"${name}" keeps no log.`, `There are ${LOGS.join(', ')}.`);
+    throw new UserError(
+      `Unsupported protocol "${name}": it has no replicated log.`,
+      `Supported protocols: ${LOGS.join(', ')}.`,
+    );
   const addresses = new Map(
     Object.entries(replicas).map(([each, at]) => [Number(each) - 1, addressOf(at)]),
   );
   const own = addresses.get(id - 1);
-  if (own === undefined) throw new UserError(`replicas has no address of replica ${id}.`);
+  if (own === undefined)
+    throw new UserError(`The replicas option has no address for replica ${id}.`);
   if (secret === undefined && ![...addresses.values()].every(({ host }) => isLoopback(host)))
-    throw new UserError('Replicas on several machines need a secret, the same for all.');
+    throw new UserError('Replicas on different hosts require a shared secret.');
   await makeDataFolder(data);
   const unlock = await lockFolder(data);
   const self = id - 1;
@@ -80,7 +84,7 @@ export async function serve(options: ServeOptions): Promise<Served> {
     if (!begin && (await readdir(data)).every((file) => file === 'lock' || file.startsWith('.')))
       throw new UserError(
         `${data} is empty.`,
-        'At the very first start say begin: true. A replica that lost its folder cannot come back.',
+        'Set begin: true for the very first start. A replica that has lost its data directory cannot rejoin.',
       );
     incarnation = await nextIncarnation(data, owner, begin, Date.now());
     const host = await ReplicaHost.start({
@@ -102,7 +106,7 @@ export async function serve(options: ServeOptions): Promise<Served> {
       seed: randomInt(2 ** 47),
       log: openLog(nodeName(self), 0, options.log ?? (() => {})),
       onFatal: (error) => {
-        // What the disk holds is unknown: nothing may be promised any more.
+        // The contents of the disk are now unknown, so the replica must not make further promises.
         throw error;
       },
     });
@@ -124,10 +128,13 @@ export async function serve(options: ServeOptions): Promise<Served> {
   }
 }
 
-/** `host:port`. Throws a `UserError` on anything else. */
+/** Parses `host:port`. Throws a `UserError` for any other input. */
 export function addressOf(text: string): HostPort {
   const [, host = '', port = ''] = /^\[?([^\]]+?)\]?:(\d{1,5})$/.exec(text) ?? [];
   if (host === '' || Number(port) > 65_535)
-    throw new UserError(`"${text}" is no address.`, 'Expected host:port, as 127.0.0.1:7001.');
+    throw new UserError(
+      `Invalid address "${text}".`,
+      'Expected host:port, such as 127.0.0.1:7001.',
+    );
   return { host, port: Number(port) };
 }

@@ -1,20 +1,23 @@
-/** What others replicate: a state of their own, changed by commands in one order everywhere. */
+/** The interface for user-defined state machines, whose commands are applied in the same order on every replica. */
 import type { ByteMachine } from '../protocols/machine.ts';
 
 /**
- * The same commands in the same order have to give the same state on every replica: no clock, no chance, no I/O. What
- * it needs of these stands in the command. Commands, answers, questions and the state are what JSON can hold.
+ * A deterministic state machine: it must not use clocks, randomness or I/O, so any such input belongs in the command.
+ * Commands, queries, their results and the state must be JSON-serializable.
  *
- * @typeParam C command, @typeParam A its answer, @typeParam Q question, @typeParam B its answer
+ * @typeParam C A command.
+ * @typeParam A The result of a command.
+ * @typeParam Q A query.
+ * @typeParam B The result of a query.
  */
 export interface StateMachine<C = unknown, A = unknown, Q = unknown, B = unknown> {
-  /** Changes the state. What it throws reaches the client, and nothing may have changed. */
+  /** Applies a command. If it throws, it must leave the state unchanged, and the error is returned to the client. */
   apply(command: C): A;
-  /** Reads the state, and changes nothing. */
+  /** Runs a read-only query. */
   query(question: Q): B;
-  /** All of the state. */
+  /** Returns the complete state. */
   snapshot(): unknown;
-  /** Puts a state that `snapshot` gave in the place of the own one. */
+  /** Replaces the state with one that `snapshot` returned. */
   restore(state: unknown): void;
 }
 
@@ -26,7 +29,7 @@ export function fromBytes(bytes: Uint8Array): unknown {
   return JSON.parse(Buffer.from(bytes).toString('utf8'));
 }
 
-/** The machine as a protocol takes it. */
+/** Adapts a state machine to the byte-level interface that protocols use. */
 export function overBytes(machine: StateMachine): ByteMachine {
   return {
     apply: (command) => toBytes(machine.apply(fromBytes(command))),

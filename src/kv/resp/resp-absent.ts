@@ -1,6 +1,6 @@
 /**
- * Commands of Redis that a replica does not have, each with the reason, so that users do not look for a mistake of
- * their own. For a command that Redis does not know either, the error is that of Redis.
+ * The Redis commands that replicas do not support, each with a reason, so that users do not suspect a mistake of their
+ * own. A command that Redis does not know either gets Redis's usual error.
  */
 import { latin1Text } from '../../base/encodings.ts';
 import type { Kind } from '../codec/value-kind.ts';
@@ -20,63 +20,65 @@ const REASONS: readonly (readonly [why: string, names: string])[] = [
     'xread xreadgroup xrevrange xdel xtrim xgroup xack xclaim xautoclaim xpending xinfo',
   ],
   [
-    'no command waits here: pop without B, and ask again',
+    'blocking commands are not supported: poll with the non-blocking variant',
     'blpop brpop blmove blmpop brpoplpush bzpopmin bzpopmax bzmpop',
   ],
   [
-    'keys hold strings, lists, sets, hashes, sorted sets and streams here',
+    'only strings, lists, sets, hashes, sorted sets and streams are supported',
     'geoadd geopos geodist geosearch geohash georadius pfadd pfcount pfmerge',
   ],
   [
-    'keys do not expire here',
+    'key expiry is not supported',
     'expire pexpire expireat pexpireat expiretime pexpiretime persist setex psetex getex',
   ],
   [
-    'there are no scripts here. SET key new IFEQ old changes a key only if it still holds what you read',
+    'scripting is not supported; SET key new IFEQ old changes a key only if it still has the value you read',
     'eval evalsha eval_ro evalsha_ro script fcall fcall_ro function',
   ],
   [
-    'there are no channels here, and nobody is told of changed keys',
+    'pub/sub and keyspace notifications are not supported',
     'subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe publish spublish pubsub monitor',
   ],
-  ['a replica does not list its keys: ask for each by its name', 'keys scan randomkey'],
+  ['listing keys is not supported: access each key by name', 'keys scan randomkey'],
   [
-    'how a replica keeps a value is not told: GET reads it, SET writes it',
+    'internal value encodings are not exposed: use GET and SET',
     'object memory dump restore migrate',
   ],
   [
-    'an empty store comes with hermes cluster down, then hermes cluster up',
+    'to empty the store, run hermes cluster down and then hermes cluster up',
     'flushall flushdb swapdb',
   ],
   [
-    'a command changes one key at a time here, or each by itself',
+    'atomic commands on multiple keys are not supported',
     `msetnx rename renamenx copy move bitop lcs lmove lmpop rpoplpush smove sinter sunion sdiff sinterstore
     sunionstore sdiffstore sintercard zmpop zunion zinter zdiff zunionstore zinterstore zdiffstore zrangestore
     sort sort_ro`,
   ],
   [
-    'GET the value, and write the new one with SET key new IFEQ old',
+    'GET the value and write the new one with SET key new IFEQ old',
     'getdel setrange incrbyfloat setbit getbit bitcount bitpos bitfield bitfield_ro',
   ],
   [
-    'every replica of the view has a write before it is acknowledged',
+    'every replica in the view has a write before it is acknowledged',
     'wait waitaof replicaof slaveof psync sync failover',
   ],
 ];
 
 function only(kind: Kind): string {
   const known = [...COLLECTION_COMMANDS.values()].filter((command) => command.kind === kind);
-  return `a ${kind} has ${known.map(({ name }) => name.toUpperCase()).join(', ')} here`;
+  return `the supported ${kind} commands are ${known.map(({ name }) => name.toUpperCase()).join(', ')}`;
 }
 
 const WHY: ReadonlyMap<string, string> = new Map(
   REASONS.flatMap(([why, names]) => names.split(/\s+/).map((name) => [name, why] as const)),
 );
 
-/** Commands of Redis Cluster. They get the answer of a Redis with cluster support off. */
+/** The Redis Cluster commands, which get the same error as in a Redis without cluster support. */
 const CLUSTER: ReadonlySet<string> = new Set(['cluster', 'readonly', 'readwrite', 'asking']);
 
-/** The error for an unknown command, with its prefix. `args` begin with the command's name as it was sent. */
+/**
+ * Returns the error for an unknown command, including its prefix. `args` starts with the command name as it was sent.
+ */
 export function unknownCommand(args: readonly Uint8Array[]): string {
   const name = latin1Text((args[0] as Uint8Array).subarray(0, 128));
   const lower = name.toLowerCase();
@@ -87,7 +89,7 @@ export function unknownCommand(args: readonly Uint8Array[]): string {
     : `ERR unknown command '${name}': ${why}`;
 }
 
-/** The arguments as Redis shows them, 128 bytes at most. */
+/** Formats the first 128 bytes of the arguments as Redis does. */
 function beginning(args: readonly Uint8Array[]): string {
   let shown = '';
   for (const arg of args.slice(1)) {

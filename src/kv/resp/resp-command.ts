@@ -1,14 +1,13 @@
 /**
- * `Command` and `Result` as a client speaks and reads them in RESP (table of the histories page):
- * compare-and-set is `SET k new IFEQ old GET`, from absent `SET k new NX GET`, get-and-set
- * `SET k v GET`. The server's side of the same table: `resp-interpret.ts`.
+ * The client's mapping of `Command` and `Result` to RESP. Compare-and-set is `SET k new IFEQ old GET`, or `SET k new NX
+ * GET` for an absent key, and get-and-set is `SET k v GET`. The server's side is in `resp-interpret.ts`.
  */
 import { latin1Bytes } from '../../base/encodings.ts';
 import { sameBytes } from '../../base/memory.ts';
 import type { Bytes, ErrorCode, Result, StringCommand } from '../../base/operation.ts';
 import { type Reply, RespError } from '../../harness/wire/resp.ts';
 
-/** The request that carries out a command. */
+/** Returns the RESP request for a command. */
 export function argsOf(command: StringCommand): (string | Uint8Array)[] {
   const key = latin1Bytes(command.key);
   switch (command.f) {
@@ -34,8 +33,8 @@ export function argsOf(command: StringCommand): (string | Uint8Array)[] {
 }
 
 /**
- * The result in a reply to `argsOf(command)`. An error keeps its prefix, known or not: `outcomes.ts` decides what it
- * means. Throws a `RespError` for a reply that such a request cannot get.
+ * Converts the reply to a command into a result. An error keeps its prefix, known or not, for `outcomes.ts` to
+ * interpret. Throws a `RespError` for a reply that is impossible for the command.
  */
 export function resultOf(command: StringCommand, reply: Reply): Result {
   if (reply.type === 'error')
@@ -74,5 +73,5 @@ function stringOf(command: StringCommand, reply: Reply): Bytes | null {
 }
 
 function unexpected(command: StringCommand, reply: Reply): RespError {
-  return new RespError(`a reply of type ${reply.type} to ${argsOf(command)[0]}`);
+  return new RespError(`Unexpected reply of type ${reply.type} to ${argsOf(command)[0]}`);
 }

@@ -10,7 +10,7 @@ const ask = (line: string): ReturnType<typeof interpret> =>
   interpret(line.split(' ').map((word) => Buffer.from(word, 'latin1')));
 const bytes = (text: string): Buffer => Buffer.from(text);
 
-/** What a client reads when the machine answers a request so. */
+/** Returns the bytes that a client receives when the state machine produces these results. */
 function answer(line: string, results: readonly Result[], version: 2 | 3 = 2): string {
   const asked = ask(line);
   const w = new Writer();
@@ -20,7 +20,7 @@ function answer(line: string, results: readonly Result[], version: 2 | 3 = 2): s
   return utf8Text(w.view());
 }
 
-describe('what a request asks of the machine', () => {
+describe('translating requests into commands', () => {
   test.each<[string, Command]>([
     ['GET k', { f: 'get', key: 'k' }],
     ['get k', { f: 'get', key: 'k' }],
@@ -48,7 +48,7 @@ describe('what a request asks of the machine', () => {
     expect(ask(line)).toMatchObject({ kind: 'one', command });
   });
 
-  test('several keys are several commands', () => {
+  test('splits a multi-key request into one command per key', () => {
     expect(ask('MSET a 1 b 2')).toMatchObject({
       commands: [
         { f: 'set', key: 'a', value: bytes('1') },
@@ -69,7 +69,7 @@ describe('what a request asks of the machine', () => {
     });
   });
 
-  test('values and keys outlive the bytes that they came in', () => {
+  test('copies keys and values out of the receive buffer', () => {
     const args = [bytes('SET'), bytes('k'), bytes('v')];
     const asked = interpret(args);
     for (const arg of args) arg.fill(0);
@@ -102,11 +102,11 @@ describe('what a request asks of the machine', () => {
     ['INCRBY k 9223372036854775808', 'ERR value is not an integer or out of range'],
     ['INCRBY k 01', 'ERR value is not an integer or out of range'],
     ['DECRBY k -9223372036854775808', 'ERR decrement would overflow'],
-  ])('%s is refused', (line, message) => {
+  ])('rejects %s', (line, message) => {
     expect(ask(line)).toEqual({ kind: 'error', message });
   });
 
-  test('no byte of a request gets into the line of an error', () => {
+  test('never copies unescaped request bytes into an error line', () => {
     expect(interpret([Buffer.from('A\r\n+OK')])).toMatchObject({
       message: expect.not.stringMatching(/[\r\n]/) as string,
     });
@@ -124,7 +124,7 @@ const mismatch = (text: string | null): Result => ({
 const failed = (code: 'NOTSERVING' | 'UNKNOWN'): Result => ({ type: 'error', code, message: 'x' });
 const integer = (n: bigint): Result => ({ type: 'integer', value: n });
 
-describe('what a client is answered', () => {
+describe('writing replies', () => {
   test.each<[string, Result[], string]>([
     ['GET k', [value(null)], '$-1\r\n'],
     ['GET k', [value('v')], '$1\r\nv\r\n'],
@@ -163,19 +163,19 @@ describe('what a client is answered', () => {
     expect(answer(line, results)).toBe(reply);
   });
 
-  test('an update of several keys that was done in part is unknown, never failed', () => {
+  test('reports a partially applied multi-key update as unknown, never as failed', () => {
     expect(answer('MSET a 1 b 2', [{ type: 'done' }, failed('NOTSERVING')])).toMatch(
       /^-UNKNOWN 1 of 2/,
     );
     expect(answer('DEL a b', [integer(1n), failed('NOTSERVING')])).toMatch(/^-UNKNOWN 1 of 2/);
   });
 
-  test('absence in RESP3', () => {
+  test('writes null in RESP3', () => {
     expect(answer('GET k', [value(null)], 3)).toBe('_\r\n');
   });
 });
 
-test('client and server mean the same: each command and result comes through unchanged', () => {
+test('round-trips every command and result between client and server', () => {
   const key = '\u00ffkey';
   const v = bytes('v');
   const pairs: [StringCommand, Result[]][] = [
@@ -208,7 +208,7 @@ test('client and server mean the same: each command and result comes through unc
   }
 });
 
-test('GETRANGE cuts as one would by hand', () => {
+test('GETRANGE matches a reference implementation', () => {
   const whole = ['a', 'b', 'c', 'd'];
   for (let start = -6; start <= 6; start++)
     for (let end = -6; end <= 6; end++) {

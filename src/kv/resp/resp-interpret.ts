@@ -1,6 +1,6 @@
 /**
- * The server's side of the commands: which commands a request means for the machine, and how their results are written.
- * Requests on several keys are split into one command for each key; each is atomic, but not all together.
+ * The server's mapping of RESP requests to state machine commands, and of their results to replies. A multi-key request
+ * is split into one command per key; each is atomic, but the request as a whole is not.
  */
 import { latin1Text } from '../../base/encodings.ts';
 import { int64Of } from '../../base/int64.ts';
@@ -33,21 +33,21 @@ import { COMMANDS, TRANSACTION_WORDS } from './resp-table.ts';
 export type Asked =
   | { readonly kind: 'one'; readonly command: Command; readonly write: WriteResult }
   | { readonly kind: 'many'; readonly commands: readonly Command[]; readonly write: WriteResults }
-  /** A change of a collection. `args` are those behind the key; `packEdit` copies them. */
+  /** A collection update. `args` are the arguments after the key, which `packEdit` copies. */
   | {
       readonly kind: 'edit';
       readonly name: string;
       readonly key: Key;
       readonly args: readonly Uint8Array[];
     }
-  /** The host answers: `name` in lower case, arguments without it. */
+  /** A command that the host handles itself. `name` is in lower case and is not part of `args`. */
   | { readonly kind: 'host'; readonly name: string; readonly args: readonly Uint8Array[] }
-  /** Refused; the text begins with its prefix. */
+  /** A rejected request. The message starts with its error prefix. */
   | { readonly kind: 'error'; readonly message: string };
 
 type Interpret = (args: readonly Uint8Array[]) => Asked;
 
-/** Interprets a request. Copies data that is needed longer than the buffer it was read from. */
+/** Interprets a request, copying any data that must outlive the receive buffer. */
 export function interpret(args: readonly Uint8Array[]): Asked {
   const name = latin1Text(args[0] as Uint8Array);
   const entry = entryOf(name);
@@ -64,7 +64,7 @@ interface Entry {
   readonly interpret: Interpret;
 }
 
-/** Known commands by name, in each spelling that a client has used. */
+/** A cache of known commands, keyed by each spelling that clients have used. */
 const entries = new Map<string, Entry>();
 
 function entryOf(name: string): Entry | undefined {
@@ -118,7 +118,9 @@ function onCollection(name: string): Interpret | undefined {
       return read(all, asCollection(command, kept));
     }
     if (args.reduce((sum, { length }) => sum + length, 0) > MAX_BULK_BYTES)
-      return refuse(`ERR the arguments of '${name}' have at most ${MAX_BULK_BYTES} bytes together`);
+      return refuse(
+        `ERR the arguments of '${name}' exceed the limit of ${MAX_BULK_BYTES} bytes in total`,
+      );
     return { kind: 'edit', name, key: keyAt(all, 1), args };
   };
 }
@@ -127,7 +129,7 @@ function keyAt(args: readonly Uint8Array[], at: number): Key {
   return latin1Text(args[at] as Uint8Array);
 }
 
-/** A key and the value behind it, which is copied: it is kept longer than the piece of the stream that it came in. */
+/** Reads a key and the following value. The value is copied because it outlives the receive buffer. */
 function pairAt(args: readonly Uint8Array[], at: number): { key: Key; value: Uint8Array } {
   return { key: keyAt(args, at), value: keep(args[at + 1] as Uint8Array) };
 }
@@ -136,7 +138,7 @@ function one(command: Command, write: WriteResult): Asked {
   return isMarked(command) ? refuse(`ERR ${MARKED_STRING}`) : { kind: 'one', command, write };
 }
 
-/** True: it would write a string that is then taken for a collection. */
+/** Reports whether the command would write a string that looks like a collection. */
 function isMarked(command: Command): boolean {
   return 'value' in command && isCollection(command.value);
 }
@@ -159,7 +161,7 @@ function countPresent(args: readonly Uint8Array[]): Asked {
   return { kind: 'many', commands: eachKey(args, 'get'), write: asPresent };
 }
 
-/** `GETRANGE key start end`: both ends are included; negative numbers count from the end. */
+/** Interprets `GETRANGE key start end`. Both ends are inclusive, and negative indexes count from the end. */
 function interpretGetRange(args: readonly Uint8Array[]): Asked {
   const [start, end] = args.slice(2).map(int64Of);
   if (start === undefined || end === undefined) return refuse(NOT_INTEGER);
@@ -175,8 +177,8 @@ function interpretMset(args: readonly Uint8Array[]): Asked {
 }
 
 /**
- * `SET key value [NX | XX | IFEQ expected] [GET] [KEEPTTL]`. Keys never expire here, so KEEPTTL changes nothing. An
- * option that is not supported is refused, and nothing is written.
+ * Interprets `SET key value [NX | XX | IFEQ expected] [GET] [KEEPTTL]`. Keys never expire, so KEEPTTL has no effect. An
+ * unsupported option is rejected without writing anything.
  */
 function interpretSet(args: readonly Uint8Array[]): Asked {
   if (args.length === 3) return one({ f: 'set', ...pairAt(args, 1) }, asDone);

@@ -4,7 +4,7 @@ import { interpret } from './resp-interpret.ts';
 import { RequestParser } from './resp-request.ts';
 import { encodeRequest, RespError } from '../../harness/wire/resp.ts';
 
-/** What a stream asks for, and how it ends; `plain`: by the short way where there is one. */
+/** Returns the requests in a stream and how it ends. `plain` enables the fast path. */
 function asked(pieces: readonly Buffer[], plain: boolean): unknown[] {
   const parser = new RequestParser();
   const found: unknown[] = [];
@@ -49,7 +49,7 @@ const request = fc
   .map(([first, rest]) => encodeRequest([first, ...rest]));
 const places = fc.array(fc.nat(), { maxLength: 6 });
 
-test('requests ask for the same by the short way, however the network cuts them', () => {
+test('the fast path yields the same requests however the stream is split', () => {
   fc.assert(
     fc.property(fc.array(request), places, (requests, at) => {
       const bytes = Buffer.concat(requests);
@@ -58,7 +58,7 @@ test('requests ask for the same by the short way, however the network cuts them'
   );
 });
 
-test('a stream that breaks the rules ends as it does by the long way', () => {
+test('the fast path fails on an invalid stream exactly like the general parser', () => {
   const spoilt = fc.tuple(fc.array(request, { minLength: 1 }), fc.nat(), fc.nat(255));
   fc.assert(
     fc.property(spoilt, ([requests, at, byte]) => {

@@ -11,18 +11,23 @@ const CR = 13;
 const LF = 10;
 const STAR = 42;
 const DOLLAR = 36;
-/** `*2\r\n$3\r\nGET\r\n` */
+/**
+ * The length of `*2\r
+ * $3\r
+ * GET\r
+ * `.
+ */
 const NAME_BYTES = 13;
-/** The most digits of a length that are read here. */
+/** The maximum number of length digits that the fast path handles. */
 const MOST_DIGITS = 5;
 
 export class PlainReader {
-  /** End of the last command that was read. */
+  /** The end offset of the last command read. */
   end = 0;
-  /** Start of the argument that was read last. */
+  /** The start offset of the last argument read. */
   #start = 0;
 
-  /** Reads the command that begins at `at`; undefined: it is another one, or has not arrived in full. */
+  /** Reads the command at `at`. Returns undefined if it is another command or is incomplete. */
   read(bytes: Uint8Array, at: number): Command | undefined {
     if (bytes.length - at < NAME_BYTES || bytes[at] !== STAR) return undefined;
     const get = bytes[at + 1] === 50 && isNamed(bytes, at, 103, 101);
@@ -41,7 +46,7 @@ export class PlainReader {
     return { f: 'set', key, value: keep(bytes, this.#start, valueEnd) };
   }
 
-  /** Finds the argument whose header begins at `at`, and returns its end; −1: the general parser has to read it. */
+  /** Finds the argument whose header is at `at` and returns its end, or −1 if the general parser must handle it. */
   #argument(bytes: Uint8Array, at: number): number {
     if (bytes[at] !== DOLLAR) return -1;
     let length = 0;
@@ -60,7 +65,7 @@ export class PlainReader {
   }
 }
 
-/** True: the name of the request at `at` has three letters: `first`, `second` and T, in upper or lower case. */
+/** Reports whether the request's name is the three letters `first`, `second` and T, in either case. */
 function isNamed(bytes: Uint8Array, at: number, first: number, second: number): boolean {
   return (
     isLineEnd(bytes, at + 2) &&

@@ -25,7 +25,7 @@ const words = (...list: readonly string[][]): string[][] =>
   list.map((args) => args.map((arg) => Buffer.from(arg, 'latin1').toString('hex')));
 
 describe('pipelined requests', () => {
-  test('are read the same however the network cuts them', () => {
+  test('are parsed identically however the stream is split', () => {
     fc.assert(
       fc.property(requests, fc.array(fc.nat(300)), (list, cuts) => {
         const bytes = Buffer.concat(list.map((args) => encodeRequest(args)));
@@ -36,7 +36,7 @@ describe('pipelined requests', () => {
     );
   });
 
-  test('are read the same when cut at every byte', () => {
+  test('are parsed identically when split at every byte', () => {
     const text = '*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$5\r\nhello\r\nPING "a b"\r\n*1\r\n$4\r\nQUIT\r\n';
     const whole = words(['SET', 'k', 'hello'], ['PING', 'a b'], ['QUIT']);
     for (let cut = 0; cut <= text.length; cut++)
@@ -44,12 +44,12 @@ describe('pipelined requests', () => {
     expect(read(Array.from(Buffer.from(text), (byte) => Buffer.from([byte])))).toEqual(whole);
   });
 
-  test('that are empty are passed over, in any number', () => {
+  test('are skipped when empty, however many there are', () => {
     const empty = Buffer.from('*0\r\n\r\n*-1\r\n'.repeat(20_000));
     expect(read([empty, Buffer.from('PING\r\n')])).toEqual(words(['PING']));
   });
 
-  test('a long string that comes in many pieces is joined once', () => {
+  test('concatenates a long string from many pieces only once', () => {
     const value = Buffer.alloc(1_000_000, 'x');
     const bytes = encodeRequest(['SET', 'k', value]);
     const pieces: Uint8Array[] = [];
@@ -60,7 +60,7 @@ describe('pipelined requests', () => {
 
 const SMALL = { bulkBytes: 10, args: 4, requestBytes: 25, inlineBytes: 20 };
 
-describe('violations', () => {
+describe('protocol errors', () => {
   test.each([
     ['a count that is none', '*x\r\n', 'invalid multibulk length'],
     ['a count beyond the limit', '*5\r\n', 'invalid multibulk length'],
@@ -85,11 +85,11 @@ describe('violations', () => {
     expect(parse).toThrow(message);
   });
 
-  test('are told before the bytes have come that they announce', () => {
+  test('are reported before the announced bytes arrive', () => {
     expect(() => read([Buffer.from('*1\r\n$999999999\r\n')])).toThrow(RespError);
   });
 
-  test('of any kind break nothing else', () => {
+  test('never cause any other exception', () => {
     fc.assert(
       fc.property(fc.array(fc.uint8Array()), (pieces) => {
         try {
@@ -102,7 +102,7 @@ describe('violations', () => {
   });
 });
 
-test('an inline command is bytes: UTF-8 in it stays whole, in quotes and out of them', () => {
+test('treats an inline command as bytes and preserves UTF-8, quoted or not', () => {
   const typed = ['à', 'Ünïcode', '日本', 'привет', '🦊', 'a\u00a0b', 'e\u0085'];
   for (const word of typed) {
     const line = `SET ${word} "x ${word}" '${word}'\r\n`;

@@ -1,8 +1,7 @@
 /**
- * Reads requests from a client's stream: arrays of bulk strings, or inline commands as people type them over telnet.
- * Requests may arrive in pieces, or several at once. Every size and count has a limit. A client that exceeds one, or
- * sends invalid data, gets a `RespError` whose text is the error reply (Redis' own words), and its connection is
- * closed.
+ * Parses requests from a client's stream: arrays of bulk strings, or inline commands as typed over telnet. Requests may
+ * be split or pipelined. Every size and count is limited. Exceeding a limit or sending invalid data throws a
+ * `RespError` whose text is the error reply, worded as in Redis, and the connection is closed.
  */
 import { latin1Bytes, latin1Text } from '../../base/encodings.ts';
 import { joined } from '../../base/memory.ts';
@@ -11,13 +10,13 @@ import { PlainReader } from './resp-plain.ts';
 import { MAX_BULK_BYTES, RespError } from '../../harness/wire/resp.ts';
 
 export interface RequestLimits {
-  /** Longest argument, in bytes. */
+  /** The maximum size of an argument, in bytes. */
   readonly bulkBytes: number;
-  /** Most arguments of one request. */
+  /** The maximum number of arguments in a request. */
   readonly args: number;
-  /** All arguments of one request together, in bytes. */
+  /** The maximum total size of a request's arguments, in bytes. */
   readonly requestBytes: number;
-  /** Longest inline command, in bytes. */
+  /** The maximum size of an inline command, in bytes. */
   readonly inlineBytes: number;
 }
 
@@ -32,10 +31,10 @@ const CR = 13;
 const LF = 10;
 const STAR = 42;
 const DOLLAR = 36;
-/** Longest line of digits, its type byte and sign included. */
+/** The maximum length of a count line, including its type byte and sign. */
 const MAX_COUNT_BYTES = 22;
 const EMPTY = new Uint8Array();
-/** Stands for a line that has not arrived in full. */
+/** The sentinel for a line that is incomplete. */
 const INCOMPLETE = Number.NaN;
 
 export class RequestParser {
@@ -45,20 +44,20 @@ export class RequestParser {
   #at = 0;
   #pieces: Uint8Array[] = [];
   #have = 0;
-  /** Number of bytes from `#at` on that are needed before another try can succeed. */
+  /** The number of bytes from `#at` that are needed before parsing can make progress. */
   #want = 1;
-  /** The request being read: its arguments so far, and the number of those that are missing. */
+  /** The arguments of the current request that have been read so far. */
   #args: Uint8Array[] = [];
   #missing = 0;
   #bytes = 0;
-  /** Length of the argument being read; −1: its header is to come. */
+  /** The length of the current argument, or −1 if its header has not been read. */
   #bulk = -1;
 
   constructor(limits: RequestLimits = REQUEST_LIMITS) {
     this.#limits = limits;
   }
 
-  /** Bytes that were pushed and not read yet. */
+  /** The number of buffered bytes that have not been parsed. */
   get waiting(): number {
     return this.#buffer.length - this.#at + this.#have;
   }
@@ -73,7 +72,7 @@ export class RequestParser {
     this.#have += piece.length;
   }
 
-  /** The next request, if it is a plain GET or SET that has arrived in full; `next` reads all others. */
+  /** Returns the next request if it is a complete, simple GET or SET. `next` parses all others. */
   plain(): Command | undefined {
     if (this.#pieces.length > 0 || this.#missing > 0) return undefined;
     const command = this.#plain.read(this.#buffer, this.#at);
@@ -82,7 +81,7 @@ export class RequestParser {
   }
 
   /**
-   * The next complete request; its arguments are views of what was pushed. Undefined: more bytes are needed. Throws a
+   * Returns the next complete request as views of the pushed bytes, or undefined if more are needed. Throws a
    * `RespError`.
    */
   next(): Uint8Array[] | undefined {
@@ -116,7 +115,7 @@ export class RequestParser {
     return true;
   }
 
-  /** Reads the start of a request, or a whole inline command; empty ones are skipped. False: more bytes are needed. */
+  /** Reads the header of a request or a whole inline command. Returns false if more bytes are needed. */
   #start(): false | 'empty' | 'inline' | 'array' {
     const first = this.#buffer[this.#at];
     if (first === undefined) return this.#more(1);
@@ -151,14 +150,14 @@ export class RequestParser {
     const end = this.#at + this.#bulk;
     if (end + 2 > this.#buffer.length) return this.#more(this.#bulk + 2);
     if (this.#buffer[end] !== CR || this.#buffer[end + 1] !== LF)
-      throw new RespError('ERR Protocol error: a string longer than it says');
+      throw new RespError('ERR Protocol error: bulk string is longer than its declared length');
     this.#args.push(this.#buffer.subarray(this.#at, end));
     this.#at = end + 2;
     this.#bulk = -1;
     return true;
   }
 
-  /** The number after the type byte at `#at`; NaN: its line has not arrived in full. */
+  /** Parses the number after the type byte at `#at`. Returns NaN if its line is incomplete. */
   #count(invalid: string, tooLong: string): number {
     const bytes = this.#buffer;
     let at = this.#at + 1;
@@ -194,7 +193,9 @@ export class RequestParser {
     this.#at = end + 1;
     if (args.length === 0) return 'empty';
     if (/^(post|host:)$/i.test(args[0] as string))
-      throw new RespError('ERR Protocol error: HTTP, perhaps a web page that tries this port');
+      throw new RespError(
+        'ERR Protocol error: received an HTTP request, possibly from a web page probing this port',
+      );
     this.#args = args.map(latin1Bytes);
     return 'inline';
   }
@@ -207,12 +208,13 @@ export class RequestParser {
 
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b: '\b', a: '\x07' };
 
-/** White space as in Redis. Not `\s`: in text read byte by byte that would include 0xA0, the last byte of an à. */
+/** White space as Redis defines it. `\s` would also match 0xA0, which in byte-wise text is the last byte of à. */
 const BLANK = /[ \t\n\v\f\r]/;
 
 /**
- * Splits a line into words as Redis does: white space separates words, "…" may contain \n \r \t \b \a \xHH, '…' only
- * \'. Undefined: a quote is not closed, or is closed in the middle of a word.
+ * Splits a line into arguments as Redis does. White space separates them; double quotes allow the C escapes for LF, CR,
+ * tab, backspace and bell as well as \xHH, and single quotes allow only \'. Returns undefined if a quote is not closed
+ * or is closed in the middle of an argument.
  */
 export function splitInline(line: string): string[] | undefined {
   const words: string[] = [];

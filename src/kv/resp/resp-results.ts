@@ -1,4 +1,4 @@
-/** Writes results of the machine as replies to clients. */
+/** Writes state machine results as RESP replies. */
 import type { Writer } from '../../base/bytes.ts';
 import type { Bytes, Result } from '../../base/operation.ts';
 import { isCollection, kindOf } from '../codec/value-kind.ts';
@@ -20,15 +20,15 @@ import {
   writeSimple,
 } from './resp-write.ts';
 
-/** Writes the reply to a request that asked one command of the machine. */
+/** Writes the reply to a request that consists of one command. */
 export type WriteResult = (w: Writer, result: Result, version: RespVersion) => void;
-/** The same for a request that was split into several commands. */
+/** Writes the reply to a request that was split into several commands. */
 export type WriteResults = (w: Writer, results: readonly Result[], version: RespVersion) => void;
 
-/** What is no answer to this command: an error, or a bug in the machine, which is answered as unknown. */
+/** Writes an error result. Any other result type here is a bug in the state machine and is reported as UNKNOWN. */
 function writeOther(w: Writer, result: Result): void {
   if (result.type !== 'error')
-    return writeError(w, `UNKNOWN a result of type ${result.type} where none is due`);
+    return writeError(w, `UNKNOWN unexpected result of type ${result.type}`);
   writeError(w, result.message === '' ? result.code : `${result.code} ${result.message}`);
 }
 
@@ -59,7 +59,7 @@ export const asFlag: WriteResult = (w, result) => {
 
 type WriteValue = (w: Writer, value: Bytes | null, version: RespVersion) => void;
 
-/** What a command tells of the value that it read; null: there is none. */
+/** Creates a writer that derives the reply from the value that was read, which is null for an absent key. */
 function ofValue(write: WriteValue): WriteResult {
   return (w, result, version) => {
     if (result.type === 'value') write(w, result.value, version);
@@ -67,7 +67,7 @@ function ofValue(write: WriteValue): WriteResult {
   };
 }
 
-/** The same, of a string alone. */
+/** Like `fromValue`, but replies with WRONGTYPE unless the value is a string. */
 function ofString(write: WriteValue): WriteResult {
   return ofValue((w, value, version) => {
     if (isCollection(value)) writeReply(w, WRONG_TYPE, version);
@@ -75,7 +75,7 @@ function ofString(write: WriteValue): WriteResult {
   });
 }
 
-/** What a command that reads a collection finds in the value. */
+/** Creates a writer that runs a read-only collection command on the value. */
 export function asCollection(command: CollectionCommand, args: readonly Bytes[]): WriteResult {
   return ofValue((w, value, version) => {
     const entries = entriesOf(command.kind, value);
@@ -84,17 +84,17 @@ export function asCollection(command: CollectionCommand, args: readonly Bytes[])
   });
 }
 
-/** The reply to an edit comes in RESP. */
+/** The result of an edit is already encoded in RESP. */
 export const asEdited = ofValue((w, reply) => w.raw(reply as Bytes));
 
 export const asLength = ofString((w, value) => writeInteger(w, value?.length ?? 0));
 export const asType = ofValue((w, value) =>
   writeSimple(w, value === null ? 'none' : (kindOf(value) ?? 'string')),
 );
-/** −1, since no key expires; −2 if there is no such key. */
+/** Replies with −1 because keys never expire, or with −2 for an absent key. */
 export const asNoExpiry = ofValue((w, value) => writeInteger(w, value === null ? -2 : -1));
 
-/** The bytes from `start` to `end`, both included; negative numbers count from the end. */
+/** Replies with the bytes from `start` to `end` inclusive. Negative indexes count from the end. */
 export function asPart(start: number, end: number): WriteResult {
   return ofString((w, value) => {
     const bytes = value ?? new Uint8Array();
@@ -133,8 +133,8 @@ export const asAllDone: WriteResults = (w, results) => {
 };
 
 /**
- * For updates of several keys of which some failed. The whole definitely did not happen only if no part did, so a
- * mixture is answered as unknown. Returns false if none failed.
+ * Writes the error for a multi-key update in which some keys failed. The failure is definite only if all did, so a
+ * partial failure is reported as UNKNOWN. Returns false if none failed.
  */
 function writePartFailure(w: Writer, results: readonly Result[]): boolean {
   const failed = results.filter((r) => r.type === 'error');
@@ -144,7 +144,7 @@ function writePartFailure(w: Writer, results: readonly Result[]): boolean {
   else
     writeError(
       w,
-      `UNKNOWN ${results.length - failed.length} of ${results.length} keys were done, then: ${first.code} ${first.message}`,
+      `UNKNOWN ${results.length - failed.length} of ${results.length} keys were updated before an error: ${first.code} ${first.message}`,
     );
   return true;
 }

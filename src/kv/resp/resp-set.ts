@@ -4,12 +4,12 @@ import { keep } from '../../base/memory.ts';
 
 export interface SetOptions {
   condition?: string;
-  /** What the key must hold (IFEQ); null: it must be absent (NX). */
+  /** The value that the key must have (IFEQ), or null if it must be absent (NX). */
   expected: Uint8Array | null;
   get: boolean;
 }
 
-/** The options after the value of a `SET`; a text: why they are refused. */
+/** Parses the options of a `SET`. Returns an error message if they are invalid. */
 export function setOptions(args: readonly Uint8Array[]): SetOptions | string {
   const options: SetOptions = { expected: null, get: false };
   const said = new Map<string, string>();
@@ -18,7 +18,7 @@ export function setOptions(args: readonly Uint8Array[]): SetOptions | string {
     const word = latin1Text(args[at] as Uint8Array).toLowerCase();
     const { about, hasValue } = SET_OPTIONS.get(word) ?? {};
     if (about === undefined || (hasValue && ++at >= args.length)) return SYNTAX;
-    // Of options that exclude each other only one is allowed; one without a value may be repeated.
+    // Mutually exclusive options may not be combined, but an option without a value may be repeated.
     if (said.has(about) && (hasValue || said.get(about) !== word)) return SYNTAX;
     said.set(about, word);
     if (about === 'reply') options.get = true;
@@ -28,7 +28,7 @@ export function setOptions(args: readonly Uint8Array[]): SetOptions | string {
       unsupported ??=
         about === 'lifetime'
           ? NO_EXPIRY
-          : `ERR ${word.toUpperCase()} is not supported: NX, XX and IFEQ are`;
+          : `ERR ${word.toUpperCase()} is not supported: use NX, XX or IFEQ`;
   }
   return unsupported ?? options;
 }
@@ -38,7 +38,7 @@ interface SetOption {
   readonly hasValue: boolean;
 }
 
-/** All options that `SET` has in any Redis or Valkey. */
+/** Every `SET` option of any version of Redis or Valkey. */
 const SET_OPTIONS: ReadonlyMap<string, SetOption> = new Map([
   ['get', { about: 'reply', hasValue: false }],
   ['keepttl', { about: 'lifetime', hasValue: false }],
@@ -55,5 +55,5 @@ function alike(
   return words.map((word) => [word, { about, hasValue }]);
 }
 
-const NO_EXPIRY = 'ERR keys do not expire here: EX, PX, EXAT, PXAT are not supported';
+const NO_EXPIRY = 'ERR key expiry is not supported: EX, PX, EXAT and PXAT cannot be used';
 const SYNTAX = 'ERR syntax error';

@@ -1,15 +1,12 @@
-/**
- * The commands that a replica knows, with arity and keys as `COMMAND` reports them, and a line for `COMMAND DOCS`. Any
- * command that is not in this list is unknown.
- */
+/** The supported commands, with the arity and key positions that `COMMAND` reports and a summary for `COMMAND DOCS`. */
 import { COLLECTION_COMMANDS, type CollectionCommand } from './collections/collections.ts';
 
 export interface CommandInfo {
   readonly name: string;
-  /** Number of arguments, the name included; negative: at least so many. */
+  /** The number of arguments including the name. A negative value is a minimum. */
   readonly arity: number;
   readonly flags: readonly string[];
-  /** Positions of the first and the last key (−1: the last argument) and the distance between keys. */
+  /** The positions of the first and last key (−1 for the last argument), and the step between keys. */
   readonly keys: readonly [first: number, last: number, step: number];
   readonly group: string;
   readonly summary: string;
@@ -20,71 +17,91 @@ const NO_KEYS: Keys = [0, 0, 0];
 const ONE_KEY: Keys = [1, 1, 1];
 const ALL_KEYS: Keys = [1, -1, 1];
 
-/** Flags of commands that a server answers in any state. */
+/** The flags of commands that are available in any state. */
 const ALWAYS = 'noscript loading stale fast no_auth allow_busy';
 
 type Row = readonly [name: string, arity: number, flags: string, summary: string, keys?: Keys];
 
 const ROWS: readonly CommandInfo[] = [
   ...commands('string', ONE_KEY, [
-    ['get', 2, 'readonly fast', 'Answers the value of a key.'],
+    ['get', 2, 'readonly fast', 'Returns the value of a key.'],
     [
       'set',
       -3,
       'write denyoom',
-      'Sets a key; NX, XX, IFEQ make it conditional, GET answers the old value.',
+      'Sets a key. NX, XX and IFEQ make it conditional, and GET returns the old value.',
     ],
-    ['setnx', 3, 'write denyoom fast', 'Sets a key that does not exist.'],
-    ['getset', 3, 'write denyoom fast', 'Sets a key and answers its old value.'],
+    ['setnx', 3, 'write denyoom fast', 'Sets a key only if it does not exist.'],
+    ['getset', 3, 'write denyoom fast', 'Sets a key and returns its old value.'],
   ]),
   ...commands('generic', ONE_KEY, [
-    ['del', -2, 'write', 'Removes keys, each by itself.', ALL_KEYS],
-    ['unlink', -2, 'write fast', 'Removes keys, as DEL does.', ALL_KEYS],
-    ['exists', -2, 'readonly fast', 'Counts those of the keys that exist.', ALL_KEYS],
-    ['touch', -2, 'readonly fast', 'Counts keys, as EXISTS does.', ALL_KEYS],
-    ['type', 2, 'readonly fast', 'Answers string, list, set, hash, zset, stream, or none.'],
-    ['ttl', 2, 'readonly fast', 'Answers -1, as no key expires, or -2: no key.'],
-    ['pttl', 2, 'readonly fast', 'Answers what TTL does.'],
+    ['del', -2, 'write', 'Deletes keys; each is deleted separately.', ALL_KEYS],
+    ['unlink', -2, 'write fast', 'Deletes keys, like DEL.', ALL_KEYS],
+    ['exists', -2, 'readonly fast', 'Returns how many of the keys exist.', ALL_KEYS],
+    ['touch', -2, 'readonly fast', 'Returns how many of the keys exist, like EXISTS.', ALL_KEYS],
+    [
+      'type',
+      2,
+      'readonly fast',
+      'Returns the type of a key: string, list, set, hash, zset, stream or none.',
+    ],
+    [
+      'ttl',
+      2,
+      'readonly fast',
+      'Returns -1 because keys never expire, or -2 if the key does not exist.',
+    ],
+    ['pttl', 2, 'readonly fast', 'Returns the same as TTL.'],
   ]),
   ...commands('string', ONE_KEY, [
-    ['incr', 2, 'write denyoom fast', 'Adds one to the integer at a key.'],
-    ['decr', 2, 'write denyoom fast', 'Takes one from the integer at a key.'],
-    ['incrby', 3, 'write denyoom fast', 'Adds a number to the integer at a key.'],
-    ['decrby', 3, 'write denyoom fast', 'Takes a number from the integer at a key.'],
+    ['incr', 2, 'write denyoom fast', 'Increments the integer value of a key by one.'],
+    ['decr', 2, 'write denyoom fast', 'Decrements the integer value of a key by one.'],
+    ['incrby', 3, 'write denyoom fast', 'Increments the integer value of a key by a number.'],
+    ['decrby', 3, 'write denyoom fast', 'Decrements the integer value of a key by a number.'],
     ['append', 3, 'write denyoom fast', 'Appends to the value of a key.'],
-    ['strlen', 2, 'readonly fast', 'Answers the length of the value of a key.'],
-    ['getrange', 4, 'readonly', 'Answers a part of the value of a key.'],
-    ['mget', -2, 'readonly fast', 'Answers the values of keys, each read by itself.', ALL_KEYS],
-    ['mset', -3, 'write denyoom', 'Sets keys, each by itself: not atomic.', [1, -1, 2]],
+    ['strlen', 2, 'readonly fast', 'Returns the length of the value of a key.'],
+    ['getrange', 4, 'readonly', 'Returns a substring of the value of a key.'],
+    ['mget', -2, 'readonly fast', 'Returns the values of keys; each is read separately.', ALL_KEYS],
+    ['mset', -3, 'write denyoom', 'Sets keys; each is set separately, not atomically.', [1, -1, 2]],
   ]),
   ...[...COLLECTION_COMMANDS.values()].map(onCollection),
   ...commands('connection', NO_KEYS, [
-    ['ping', -1, 'fast', 'Answers PONG, or its argument.'],
-    ['echo', 2, 'fast', 'Answers its argument.'],
-    ['hello', -1, ALWAYS, 'Chooses RESP2 or RESP3 and tells about the server.'],
-    ['auth', -2, ALWAYS, 'Accepted for the user default: replicas know no client passwords.'],
+    ['ping', -1, 'fast', 'Returns PONG, or the given message.'],
+    ['echo', 2, 'fast', 'Returns the given message.'],
+    ['hello', -1, ALWAYS, 'Selects RESP2 or RESP3 and returns server information.'],
+    [
+      'auth',
+      -2,
+      ALWAYS,
+      'Succeeds for the default user, because replicas have no client passwords.',
+    ],
     ['client', -2, 'noscript loading stale', 'Names and describes connections.'],
-    ['select', 2, 'loading stale fast', 'There is one database, 0.'],
+    ['select', 2, 'loading stale fast', 'Selects the database; only database 0 exists.'],
     ['quit', -1, ALWAYS, 'Closes the connection.'],
-    ['reset', 1, ALWAYS, 'Puts the connection back to its beginnings.'],
+    ['reset', 1, ALWAYS, 'Resets the connection to its initial state.'],
   ]),
   ...commands('server', NO_KEYS, [
-    ['time', 1, 'loading stale fast', 'Answers the time at the replica.'],
-    ['role', 1, 'noscript loading stale fast', 'Answers master: every replica takes writes.'],
-    ['info', -1, 'loading stale', 'Tells about the replica, in sections.'],
-    ['command', -1, 'loading stale', 'Tells about the commands.'],
+    ['time', 1, 'loading stale fast', 'Returns the time at the replica.'],
+    [
+      'role',
+      1,
+      'noscript loading stale fast',
+      'Returns master, because every replica accepts writes.',
+    ],
+    ['info', -1, 'loading stale', 'Returns information about the replica, in sections.'],
+    ['command', -1, 'loading stale', 'Returns information about the commands.'],
     [
       'config',
       -2,
       'admin noscript loading stale',
-      'CONFIG GET: the few settings that tools ask for.',
+      'CONFIG GET returns the few settings that client tools request.',
     ],
-    ['dbsize', 1, 'readonly fast', 'Counts the keys that hold a value at this replica.'],
+    ['dbsize', 1, 'readonly fast', 'Returns the number of keys that have a value at this replica.'],
     [
       'hermes',
       -2,
       'admin noscript loading stale',
-      'STATUS, VIEW, PEEK key, VERBOSE 0|1|2: the replica itself.',
+      'Inspects the replica: STATUS, VIEW, PEEK key, VERBOSE 0|1|2.',
     ],
   ]),
 ];
@@ -107,15 +124,12 @@ function onCollection({ name, arity, kind, does, summary }: CollectionCommand): 
   };
 }
 
-/** By name, in lower case. */
+/** The commands by lower-case name. */
 export const COMMANDS: ReadonlyMap<string, CommandInfo> = new Map(
   ROWS.map((info) => [info.name, info]),
 );
 
-/**
- * The commands of transactions, with their arity. The host refuses them and says what to do instead, so `COMMAND` does
- * not list them.
- */
+/** The transaction commands and their arity. The host rejects them with a hint, so `COMMAND` does not list them. */
 export const TRANSACTION_WORDS: ReadonlyMap<string, number> = new Map([
   ['multi', -1],
   ['exec', 1],

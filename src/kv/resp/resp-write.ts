@@ -23,7 +23,7 @@ export function writeSimple(w: Writer, text: string): void {
   writeLine(w, 43, text);
 }
 
-/** `text` begins with the prefix: `ERR syntax error`. Line breaks in it become spaces. */
+/** Writes an error. `text` starts with the prefix, as in `ERR syntax error`, and its line breaks become spaces. */
 export function writeError(w: Writer, text: string): void {
   writeLine(w, 45, text.replace(/[\r\n]+/g, ' '));
 }
@@ -96,7 +96,7 @@ function doubleText(value: number): string {
   return Number.isFinite(value) ? String(value) : value > 0 ? 'inf' : '-inf';
 }
 
-/** Makes a reply from plain data: text becomes a bulk string, an object a map. */
+/** Builds a reply from plain data. A string becomes a bulk string, and an object becomes a map. */
 export function replyOf(value: ReplySource): Reply {
   if (value === null) return { type: 'null' };
   if (typeof value === 'string') return { type: 'bulk', value: utf8Bytes(value) };
@@ -106,7 +106,7 @@ export function replyOf(value: ReplySource): Reply {
   return { type: 'map', entries: entries.map(([k, v]) => [replyOf(k), replyOf(v)] as const) };
 }
 
-/** What `replyOf` takes. Numbers are whole. */
+/** The plain data that `toReply` accepts. Numbers must be integers. */
 export type ReplySource =
   | null
   | string

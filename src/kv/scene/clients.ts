@@ -1,12 +1,12 @@
-/** Clients of a scene: one at each node, at work in a random order that its seed gives. */
+/** The clients of a scene: one per node, issuing random operations determined by the seed. */
 import type { NodeId, Op, OpName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import type { Driver } from '../sim/driver.ts';
 
 const THINK_US = 4000;
-/** A client that waited so long goes away, and asks again. */
+/** A client abandons a request after this long and issues another. */
 const PATIENCE_US = 400_000;
-/** Clients that the watcher plays himself are numbered from here. */
+/** The first client id for requests that the user issues manually. */
 const WATCHER = 100;
 const KINDS: readonly OpName[] = ['read', 'read', 'write', 'getset'];
 
@@ -14,7 +14,7 @@ export class Clients {
   readonly #driver: Driver;
   readonly #random: Random;
   readonly #kinds: readonly OpName[];
-  /** By the request that they wait for. */
+  /** The waiting clients, keyed by request id. */
   readonly #waiting = new Map<number, number>();
   #written = 0;
   #watcher = WATCHER;
@@ -32,7 +32,7 @@ export class Clients {
     for (let client = 0; client < nodes; client++) this.#later(client);
   }
 
-  /** Somebody asks by hand. */
+  /** Issues a request on behalf of the user. */
   ask(node: NodeId, f: 'read' | 'write'): boolean {
     return this.#driver.world.request(node, this.#watcher++, this.#op(f), PATIENCE_US);
   }
@@ -46,7 +46,7 @@ export class Clients {
   #work(client: number): void {
     const { world } = this.#driver;
     const op = this.#op(this.#random.pick(this.#kinds));
-    // A node may answer before the step is over.
+    // The node may respond within the same step, so the client is registered first.
     this.#waiting.set(world.stepId + 1, client);
     if (!world.request(client, client, op, PATIENCE_US)) {
       this.#waiting.delete(world.stepId + 1);

@@ -1,10 +1,10 @@
-/** What happened, in a sentence: for the list of steps, and for who cannot see the drawing. */
+/** Describes events in words, for the step list and for screen readers. */
 import type { ShownEvent } from '../../base/trace-event.ts';
 
-/** Of a whole step: what began it, and what came of it. */
+/** Describes a whole step: its trigger and its effects. */
 export function stepWords(events: readonly ShownEvent[]): string {
   const [first, ...rest] = events;
-  if (first === undefined) return 'The beginning';
+  if (first === undefined) return 'Initial state';
   const sent = rest.filter((event) => event.type === 'send');
   const more = rest.filter((event) => event.type !== 'send').map(eventWords);
   if (first.type === 'send') sent.unshift(first);
@@ -20,9 +20,9 @@ function eventWords(event: ShownEvent): string {
   const { node } = event;
   switch (event.type) {
     case 'request':
-      return `a client asks ${node}: ${event.text}`;
+      return `${node} receives a client request: ${event.text}`;
     case 'reply':
-      return `${node} answers: ${event.text}`;
+      return `${node} responds: ${event.text}`;
     case 'send':
       return `${node} sends ${said(event)} to ${event.to}`;
     case 'receive':
@@ -34,17 +34,17 @@ function eventWords(event: ShownEvent): string {
     case 'view':
       return `${node} is in view ${event.epoch}: ${event.members.join(' ')}`;
     case 'lease':
-      return `${node} ${event.held ? 'may serve' : 'may not serve any more'}`;
+      return `${node} ${event.held ? 'acquires a lease' : 'loses its lease'}`;
     case 'role':
     case 'log':
     case 'note':
       return `${node}: ${event.text}`;
     case 'timer':
-      return `${node}'s timer ${event.timer} goes off`;
+      return `${node}'s timer ${event.timer} fires`;
     case 'crash':
-      return `${node} dies`;
+      return `${node} crashes`;
     case 'restart':
-      return `${node} starts again`;
+      return `${node} restarts`;
     case 'fault':
       return `${event.kind} ${event.begins ? 'begins' : 'ends'} at ${node}`;
   }

@@ -1,22 +1,22 @@
 /**
- * A story as frames, one for each step that a watcher can see: how the nodes stand after it, what is under way, and
- * what happened. Made of the events that all traces share, so that simulated, scripted and explored steps look alike.
+ * Splits a run into frames, one per visible step, each with the state of the nodes, the messages in flight and the
+ * events. Frames are built from the common trace events, so simulated, scripted and explored steps look alike.
  */
 import type { NodeName } from '../../base/operation.ts';
 import type { ShownEvent } from '../../base/trace-event.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 
-/** A message, from the frame in which it left to the one that ended it. */
+/** A message, from the frame in which it was sent to the one in which it was delivered or lost. */
 export interface Flight {
   readonly id: string;
   readonly from: NodeName;
   readonly to: NodeName;
   readonly kind: string;
-  /** What it says behind its kind. */
+  /** The message's description, without its kind. */
   readonly text: string;
-  /** Frame in which it was sent. */
+  /** The frame in which it was sent. */
   readonly sent: number;
-  /** Frame in which it arrived or was lost; undefined: it is still under way. */
+  /** The frame in which it was delivered or lost, or undefined while it is in flight. */
   ended: number | undefined;
   lost: boolean;
 }
@@ -24,31 +24,31 @@ export interface Flight {
 export interface NodeView {
   readonly name: NodeName;
   readonly up: boolean;
-  /** What the node holds, as scripts print it: keys, entries of its log, its role. */
+  /** The node's keys, log entries and role, as script transcripts print them. */
   readonly lines: ReadonlyMap<string, string>;
-  /** State of the first key in the protocol's letters, its value and timestamp; absent: it has none. */
+  /** The protocol state, timestamp and value of the first key, if the node has one. */
   readonly key?: {
     readonly state: string;
     readonly ts: string;
     readonly value: string | undefined;
   };
-  /** What it is among the others, and in which view. */
+  /** The node's role or current view. */
   readonly role?: string;
-  /** What clients asked of it last, and were told. */
+  /** The last client request to this node, and its response. */
   readonly client?: { readonly asked: string; readonly told: string | undefined };
 }
 
 export interface Frame {
-  /** True time, µs; of a scripted story the number of the step. */
+  /** The true time in µs, or the step number for a scripted trace. */
   readonly at: number;
   readonly events: readonly ShownEvent[];
   readonly nodes: readonly NodeView[];
   readonly flights: readonly Flight[];
-  /** Links that carry nothing: `n1 n2`. */
+  /** The links that are cut, written as `n1 n2`. */
   readonly cuts: ReadonlySet<string>;
 }
 
-/** Takes events as they happen; `frame()` closes a step. */
+/** Collects events as they occur. `frame()` ends the current step. */
 export class Frames {
   readonly all: Frame[] = [];
   readonly cuts = new Set<string>();
@@ -61,17 +61,17 @@ export class Frames {
     this.#quiet = { timers: script.quietTimers, messages: script.quietMessages };
   }
 
-  /** Did anything happen since the last frame that somebody can see? */
+  /** Whether anything visible has happened since the last frame. */
   get busy(): boolean {
     return this.#events.length > 0;
   }
 
-  /** Did more happen than changes of state? */
+  /** Whether anything other than state changes has happened since the last frame. */
   get hasActed(): boolean {
     return this.#events.some(({ type }) => type !== 'state' && type !== 'log');
   }
 
-  /** Heartbeats and the like are passed over. */
+  /** Adds an event, unless it is background traffic such as a heartbeat. */
   take(event: ShownEvent): void {
     if ('kind' in event && 'id' in event && this.#quiet.messages.includes(event.kind)) return;
     if (event.type === 'timer' && this.#quiet.timers.includes(event.timer)) return;
@@ -80,7 +80,7 @@ export class Frames {
     this.#stand(event);
   }
 
-  /** What a node holds now; undefined: it is down. */
+  /** Sets the lines that describe a node. Undefined means that the node is down. */
   holds(name: NodeName, lines: ReadonlyMap<string, string> | undefined): void {
     const before = this.#nodes.get(name);
     this.#nodes.set(name, {
@@ -91,7 +91,7 @@ export class Frames {
     });
   }
 
-  /** What happened so far is no part of the story; how the nodes stand is. */
+  /** Discards the events so far but keeps the state of the nodes. */
   forget(): void {
     this.#events = [];
     this.#flights.clear();

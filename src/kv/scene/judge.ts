@@ -1,31 +1,31 @@
-/** Judges what the clients of a scene saw, again after every answer. */
+/** Checks the history of a scene for linearizability after every response. */
 import { checkHistory } from '../../checkers/check.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
 
-/** From here on no order of the operations explains what clients saw. */
+/** The anomaly that makes the history non-linearizable. */
 export interface Wrong {
-  /** A paragraph. */
+  /** A paragraph that explains the anomaly. */
   readonly why: string;
-  /** Frames of the requests and answers that show it. */
+  /** The frames of the requests and responses involved. */
   readonly frames: ReadonlySet<number>;
 }
 
 export class Judge {
-  /** Frame of each event of the history. */
+  /** The frame of each history event. */
   readonly #frames: number[] = [];
-  /** Events that are known to be fine: the same story was judged before. */
+  /** The number of leading events that are known to be valid from an earlier playback. */
   readonly #fine: number;
 
   constructor(fine = 0) {
     this.#fine = fine;
   }
 
-  /** How many events are fine. */
+  /** The number of events checked so far. */
   get judged(): number {
     return this.#frames.length;
   }
 
-  /** Looks at what came in that frame. */
+  /** Checks the history after the events of this frame have been added. */
   look(history: History, frame: number): Wrong | undefined {
     const { events } = history;
     const fresh = events.slice(this.#frames.length);
@@ -43,7 +43,7 @@ export class Judge {
   }
 }
 
-/** The event that ended the operation of this invocation; −1: none did. */
+/** Returns the index of the completion for an invocation, or −1 if there is none. */
 function endOf(events: readonly HistoryEvent[], invoke: number): number {
   const process = events[invoke]?.process;
   return events.findIndex((event, i) => i > invoke && event.process === process);

@@ -1,4 +1,4 @@
-/** A scene as whoever shows it sees it. */
+/** A scene that is being played, as the user interface sees it. */
 import type { Protocol } from '../protocols/protocol.ts';
 import type { Frame } from './frames.ts';
 import type { Wrong } from './judge.ts';
@@ -7,16 +7,16 @@ import type { Scene } from './scene.ts';
 export interface Played {
   readonly scene: Scene;
   readonly protocol: Protocol;
-  /** Frames so far; more come by `reach`. */
+  /** The frames played so far. `reach` adds more. */
   readonly frames: readonly Frame[];
-  /** The first that was wrong, and the frame that showed it. */
+  /** The first anomaly in the history, and the frame that exposed it. */
   readonly wrong: (Wrong & { readonly frame: number }) | undefined;
-  /** A rule inside that broke, seen by no client yet perhaps. */
+  /** The first invariant violation, which clients may not have observed yet. */
   readonly broken: { readonly frame: number; readonly text: string } | undefined;
-  /** Nothing more happens by itself. */
+  /** Whether the scene has no further steps. */
   readonly over: boolean;
-  /** Plays on until there are so many frames, or nothing more happens. */
+  /** Plays until there are `count` frames or the scene ends. */
   reach(count: number): void;
-  /** Events of the history that were judged up to that frame. */
+  /** Returns the number of history events that had been checked by that frame. */
   judgedAt(frame: number): number;
 }

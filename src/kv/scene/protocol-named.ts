@@ -1,13 +1,16 @@
-/** A protocol by its name, or by that of its data path alone, which lists of steps name. */
+/** Looks up a protocol by its name, or by the name of its standalone data path, which schedules use. */
 import { UserError } from '../../base/user-error.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
 
-/** Throws a `UserError` where there is none. */
+/** Throws a `UserError` for an unknown name. */
 export function protocolNamed(name: string): Protocol {
   const found =
     loadProtocol(name) ??
     PROTOCOL_NAMES.map((one) => loadProtocol(one)?.dataPath).find((one) => one?.name === name);
   if (found !== undefined) return found;
-  throw new UserError(`there is no protocol "${name}".`, `Choose: ${PROTOCOL_NAMES.join(', ')}.`);
+  throw new UserError(
+    `Unknown protocol "${name}".`,
+    `Available protocols: ${PROTOCOL_NAMES.join(', ')}.`,
+  );
 }

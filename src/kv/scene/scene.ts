@@ -1,6 +1,6 @@
 /**
- * What is watched: a small cluster, its clients at work, and what somebody did to it in between. A scene is one line
- * of text, which stands in the address of the page; the same line gives the same steps everywhere.
+ * A scene describes a small cluster, its clients and the user's interventions. It is one line of text in the page's
+ * URL, and the same line produces the same steps everywhere.
  *
  *     protocol=hermes&nodes=3&seed=4&bug=published-rmw&do=12.kill.n1,30.restart.n1
  */
@@ -14,20 +14,20 @@ import { PROTOCOL_NAMES } from '../protocols/protocols.ts';
 import { formatRun, parseRun, type RunText } from '../sim/show.ts';
 import { protocolNamed } from './protocol-named.ts';
 
-/** What somebody does once so many steps were seen. `message`: its name in the step list, as `12>n2`. */
+/** An intervention by the user after `at` steps. `message` is a message's name in the step list, such as `12>n2`. */
 export type Act = { readonly at: number } & (
   | { readonly do: 'kill' | 'restart' | 'write' | 'read'; readonly node: NodeId }
   | { readonly do: 'cut' | 'heal'; readonly node: NodeId; readonly other: NodeId }
   | { readonly do: 'drop' | 'delay' | 'deliver'; readonly message: string }
 );
 
-/** A story that was found elsewhere, by the explorer or as a script. */
+/** A trace that was recorded by the explorer or a script. */
 export interface Told {
-  /** What it shows, for people. */
+  /** A description of what the trace shows. */
   readonly title: string;
-  /** What is wrong in the end, and the `at` of the event at which it went so; absent: nobody said. */
+  /** The final anomaly and the `at` of the event that caused it, if known. */
   readonly wrong?: { readonly at: number; readonly why: string } | undefined;
-  /** The command that tells the same; absent: the scene itself is all there is. */
+  /** The command that reproduces the trace, if there is one. */
   readonly again?: string;
   readonly events: readonly ShownEvent[];
 }
@@ -36,22 +36,22 @@ export interface Scene {
   readonly protocol: string;
   readonly nodes: number;
   readonly seed: number;
-  /** Planted bugs, by name. The rules as published are bugs, too. */
+  /** The names of the injected bugs, including those that restore the published rules. */
   readonly bugs: readonly string[];
-  /** Way of use, by name; absent: the protocol's first. */
+  /** The name of the mode. The default is the protocol's first. */
   readonly mode?: string | undefined;
-  /** Ascending; one at most for each number of steps. */
+  /** The interventions in step order, with at most one per step. */
   readonly acts: readonly Act[];
-  /** What happens first, step by step, instead of clients at work; its world counts, not the fields above. */
+  /** A schedule to play instead of random clients. Its configuration overrides the fields above. */
   readonly run?: RunText | undefined;
-  /** What happened, instead of what will: a story that is told by its trace. */
+  /** A recorded trace to display instead of simulating the scene. */
   readonly told?: Told | undefined;
 }
 
 export const FEWEST_NODES = 2;
 export const MOST_NODES = 7;
 
-/** As `parseScene` reads it. */
+/** Formats a scene in the syntax that `parseScene` reads. */
 export function formatScene(scene: Scene): string {
   const { protocol, nodes, seed, mode, bugs, acts, run, told } = scene;
   if (told !== undefined)
@@ -71,7 +71,7 @@ function formatAct(act: Act): string {
   return [...words, nodeName(act.node), ...('other' in act ? [nodeName(act.other)] : [])].join('.');
 }
 
-/** Throws a `UserError` that quotes what it does not understand. */
+/** Throws a `UserError` that quotes the invalid part. */
 export function parseScene(text: string): Scene {
   const parts = new Map(
     text.split('&').map((part) => {
@@ -103,7 +103,7 @@ function modeIn({ name, modes }: Protocol, wanted: string | undefined): string |
   if (wanted === undefined || modes.some((mode) => mode.name === wanted)) return wanted;
   throw new UserError(
     `${name} has no mode "${wanted}".`,
-    `Choose: ${modes.map((mode) => mode.name).join(', ')}.`,
+    `Available modes: ${modes.map((mode) => mode.name).join(', ')}.`,
   );
 }
 
@@ -113,18 +113,18 @@ function toldIn(text: string): Scene {
     return toldScene(protocol, bugs, told);
   } catch (error) {
     throw new UserError(
-      `the story cannot be read: ${(error as Error).message}.`,
-      'Copy all of it.',
+      `Cannot read the recorded trace: ${(error as Error).message}.`,
+      'Make sure that you copied the whole link.',
     );
   }
 }
 
-/** The scene of a story that is told by its trace. */
+/** Builds the scene for a recorded trace. */
 export function toldScene(protocol: string, bugs: readonly string[], told: Told): Scene {
   return { protocol, bugs, nodes: 0, seed: 0, acts: [], told };
 }
 
-/** The scene of a list of steps, as `hermes shrink` leaves one. */
+/** Builds the scene for a schedule such as `hermes shrink` writes. */
 export function sceneOf(run: RunText, acts: readonly Act[] = []): Scene {
   const { nodes, bugs, seed } = run.config;
   return { protocol: run.protocol, nodes, bugs, seed: seed ?? 0, acts, run };
@@ -133,7 +133,7 @@ export function sceneOf(run: RunText, acts: readonly Act[] = []): Scene {
 function whole(name: string, text: string, least: number, most: number): number {
   const number = Number(text);
   if (Number.isInteger(number) && number >= least && number <= most) return number;
-  throw new UserError(`${name}=${text} is no number from ${least} to ${most}.`);
+  throw new UserError(`Invalid ${name}=${text}: expected an integer from ${least} to ${most}.`);
 }
 
 function parseAct(text: string): Act {
@@ -159,5 +159,5 @@ function parseAct(text: string): Act {
         break;
       default:
     }
-  throw new UserError(`nothing is done by "${text}".`, 'It reads like: 12.kill.n1, 20.cut.n1.n2');
+  throw new UserError(`Invalid action "${text}".`, 'Examples: 12.kill.n1, 20.cut.n1.n2');
 }

@@ -1,4 +1,4 @@
-/** Scenes are the same whenever they are played, and a change of the past changes nothing before it. */
+/** Checks that scenes are deterministic and that an intervention does not affect earlier frames. */
 import { expect, test } from 'vitest';
 import { stepWords } from './event-words.ts';
 import { formatScene, parseScene } from './scene.ts';
@@ -14,14 +14,14 @@ function played(text: string, frames: number): Stage {
 
 const told = ({ frames }: Stage): string[] => frames.map(({ events }) => stepWords(events));
 
-test('a client that was answered too early is seen at its step, and the steps that show it', () => {
+test('reports a premature response at its step, with the steps involved', () => {
   const { wrong } = played(SCENE, 20);
   expect(wrong).toMatchObject({ frame: 8, why: expect.stringContaining('returned nil') });
   expect([...(wrong?.frames ?? [])]).toEqual([2, 6, 8]);
   expect(played(SCENE.replace(/&bug.*/, ''), 200).wrong).toBeUndefined();
 });
 
-test('what is done to a scene stands in its text, and leaves what was before', () => {
+test("records interventions in the scene's text and leaves earlier frames unchanged", () => {
   const text = `${SCENE}&do=4.kill.n1,9.restart.n1,12.cut.n1.n2,15.write.n3,20.heal.n2.n1`;
   expect(formatScene(parseScene(text))).toBe(text);
   const [calm, disturbed] = [played(SCENE, 40), played(text, 40)];
@@ -31,7 +31,7 @@ test('what is done to a scene stands in its text, and leaves what was before', (
   expect(disturbed.frames[13]?.cuts).toEqual(new Set(['n1 n2']));
 });
 
-test('messages are dropped, held back and delivered by their names', () => {
+test('drops, delays and delivers messages by name', () => {
   const [flight] = played(SCENE, 3).frames[2]?.flights ?? [];
   const name = flight?.id.replace('>', '~');
   const after = (what: string): Stage => played(`${SCENE}&do=2.${what}.${name}`, 30);
@@ -44,7 +44,7 @@ test('messages are dropped, held back and delivered by their names', () => {
 });
 
 test.each(['abd', 'craq', 'raft', 'paxos', 'zab', 'solo'])(
-  '%s serves, and is right',
+  '%s serves requests without anomalies',
   (protocol) => {
     const stage = played(`protocol=${protocol}&nodes=3&seed=1`, 60);
     expect(stage.wrong).toBeUndefined();
@@ -52,7 +52,7 @@ test.each(['abd', 'craq', 'raft', 'paxos', 'zab', 'solo'])(
   },
 );
 
-test.each(['protocol=nothing', 'nodes=99', 'bug=no-such', 'do=kill'])('%s is refused', (text) => {
+test.each(['protocol=nothing', 'nodes=99', 'bug=no-such', 'do=kill'])('rejects %s', (text) => {
   expect(() => parseScene(text)).toThrow(
     /there is no protocol|no number|has no bug|nothing is done/,
   );

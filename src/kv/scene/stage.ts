@@ -1,6 +1,6 @@
 /**
- * Plays a scene: the real machines in virtual time, a frame for each step that can be seen. Equal scenes give equal
- * frames, so that going back is looking at an earlier one, and a change of the past is the scene with that change.
+ * Plays a scene on the real state machines in virtual time, with one frame per visible step. Playback is deterministic,
+ * so rewinding just shows an earlier frame, and changing the past replays the modified scene.
  */
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeId } from '../../base/operation.ts';
@@ -22,7 +22,7 @@ import type { Played } from './played.ts';
 import { protocolNamed } from './protocol-named.ts';
 import type { Act, Scene } from './scene.ts';
 
-/** Messages overtake each other, and some are slow. */
+/** The network reorders messages and delays some of them heavily. */
 const LAW: LinkLaw = {
   minUs: 300,
   spanUs: 3000,
@@ -31,9 +31,9 @@ const LAW: LinkLaw = {
   ordered: false,
 };
 const DELAY_US = 50_000;
-/** Time in which all nodes must serve. */
+/** The time within which all nodes must start serving. */
 const START_US = 10_000_000;
-/** Steps that nobody can see, one after the other, before a scene counts as over. */
+/** The number of consecutive invisible steps after which a scene is considered finished. */
 const MOST_QUIET = 100_000;
 
 export class Stage implements Played {
@@ -45,15 +45,15 @@ export class Stage implements Played {
   readonly #world: World;
   readonly #network: Network;
   readonly #judge: Judge;
-  /** For each frame the number of events that were judged up to it. */
+  /** The number of history events that had been checked by each frame. */
   readonly #judged: number[] = [];
-  /** Steps of a list that are still to be taken. */
+  /** The remaining steps of the schedule. */
   #steps: readonly Step[];
   #driver: Driver | undefined;
   #clients: Clients | undefined;
   #over = false;
 
-  /** `before`: a stage whose first `same` frames are those of this one, too, so that they need not be judged again. */
+  /** `before` is an earlier playback whose first `same` frames are identical and need no checking. */
   constructor(scene: Scene, before?: { readonly stage: Played; readonly same: number }) {
     this.scene = scene;
     this.protocol = protocolNamed(scene.protocol);
@@ -83,7 +83,7 @@ export class Stage implements Played {
     return this.#over;
   }
 
-  /** What the clients saw so far. */
+  /** The client history so far. */
   get history(): ReturnType<World['ledger']['history']> {
     return this.#world.ledger.history();
   }
@@ -119,7 +119,7 @@ export class Stage implements Played {
     this.#over = true;
   }
 
-  /** False: there is nothing to come. */
+  /** Takes one step. Returns false if none is left. */
   #step(): boolean {
     const [next, ...rest] = this.#steps;
     if (next === undefined) return this.#driver?.step() ?? false;
@@ -128,7 +128,7 @@ export class Stage implements Played {
     return true;
   }
 
-  /** Nobody watches how the nodes find together. */
+  /** Starts the cluster without recording frames. */
   #begin(): void {
     const driver = new Driver(this.#world, this.#network);
     const { machine } = this.protocol;
@@ -139,7 +139,7 @@ export class Stage implements Played {
     this.#drive(driver);
   }
 
-  /** From now on time goes on by itself. */
+  /** Hands control to the driver, which advances time from here on. */
   #drive(driver: Driver): void {
     this.#driver = driver;
     const { nodes } = this.#world.config;
@@ -205,13 +205,13 @@ export class Stage implements Played {
 
   #meaning(name: string, message: string): string {
     const means = this.protocol.means?.(name, message);
-    return `${means ?? `the invariant ${name} does not hold`}: ${message}`;
+    return `${means ?? `invariant ${name} is violated`}: ${message}`;
   }
 }
 
 /**
- * Links name the steps of a scene by their numbers, so these never change: messages that waited for the disk are told
- * with the next step of their node, and changes of state alone with the next step of any.
+ * Links refer to steps by number, so the numbering must never change. Messages that waited for the disk are shown with
+ * their node's next step, and pure state changes with the next step of any node.
  */
 class SceneTrace extends WorldTrace {
   override released(): void {}

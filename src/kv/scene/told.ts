@@ -1,4 +1,4 @@
-/** A story that was found elsewhere, by the explorer or as a script, and is told by its trace: nothing can be done to it. */
+/** Plays back a trace that the explorer or a script recorded. It does not support interventions. */
 import type { NodeName } from '../../base/operation.ts';
 import type { ShownEvent } from '../../base/trace-event.ts';
 import type { Protocol } from '../protocols/protocol.ts';

@@ -1,4 +1,4 @@
-/** Commands of `HERMES …` that the protocol defines: passes them to the machine, and its answers back as replies. */
+/** Tracks the protocol's own `HERMES …` commands, and converts the state machine's results into replies. */
 import type { Result } from '../../base/operation.ts';
 import type { Reply } from '../../harness/wire/resp.ts';
 
@@ -6,12 +6,12 @@ export class AdminCommands {
   readonly #waiting = new Map<number, { command: unknown; done: (reply: Reply) => void }>();
   #last = 0;
 
-  /** The commands without an answer, by number. */
+  /** The pending commands with their ids. */
   get waiting(): readonly (readonly [id: number, command: unknown])[] {
     return Array.from(this.#waiting, ([id, { command }]) => [id, command]);
   }
 
-  /** Gives the command a number. It is negative, so that it never equals the id of a client's request. */
+  /** Registers a command. Its id is negative so that it never collides with the id of a client request. */
   add(command: unknown): { readonly id: number; readonly reply: Promise<Reply> } {
     const { promise, resolve } = Promise.withResolvers<Reply>();
     this.#waiting.set(--this.#last, { command, done: resolve });

@@ -3,7 +3,7 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { expect, test } from 'vitest';
 import { afterRead } from './after-read.ts';
 
-test('what came while the process stood still is read first', async () => {
+test('reads data that arrived during a process pause first', async () => {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const accepted = once(server, 'connection');
@@ -13,7 +13,7 @@ test('what came while the process stood still is read first', async () => {
   socket.on('data', () => seen.push('read'));
   await new Promise<void>((done) => {
     setTimeout(() => {
-      // Between the reading of sockets and the turn: news comes, and the process stands still.
+      // Data arrives and the process is paused after the sockets were polled but before the callback runs.
       setImmediate(() => {
         remote.write('news');
         const end = performance.now() + 60;
@@ -31,7 +31,7 @@ test('what came while the process stood still is read first', async () => {
   server.close();
 });
 
-test('runs at once in its phase where nothing stood still, a turn later where it did', async () => {
+test('runs in the same loop iteration normally, and one iteration later after a pause', async () => {
   const order: string[] = [];
   afterRead(
     () => order.push('prompt'),

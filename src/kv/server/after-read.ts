@@ -1,7 +1,7 @@
 /**
- * Calls a function once all sockets have been read: in the check phase of the event loop, which follows the reading of
- * sockets. If the process was stopped in between (SIGSTOP, a suspended machine), more has arrived since, so the sockets
- * are read once more before any clock is looked at.
+ * Calls a function after all sockets have been read, in the check phase of the event loop. If the process was paused in
+ * between (by SIGSTOP or a suspend), more data may have arrived, so the sockets are polled again before any timeout is
+ * evaluated.
  */
 const STALL_MS = 20;
 

@@ -1,4 +1,4 @@
-/** One timer of Node for all timers of the machine: it rings when the first of them may be due. */
+/** A single Node.js timer for all timers of the state machine. It fires when the earliest of them may be due. */
 export class Alarm {
   readonly #ring: () => void;
   #timeout: NodeJS.Timeout | undefined;
@@ -8,7 +8,7 @@ export class Alarm {
     this.#ring = ring;
   }
 
-  /** Rings at `dueUs`, which is `inMs()` from now, unless it is already set to ring earlier. */
+  /** Schedules the alarm for `dueUs`, which is `inMs()` from now, unless it is already set for an earlier time. */
   set(dueUs: number, inMs: () => number): void {
     if (dueUs >= this.#dueUs) return;
     this.clear();

@@ -1,51 +1,51 @@
-/** Types and replies for the commands that the host answers. Error texts are those of Redis where it has any. */
+/** Types and replies for the commands that the host handles itself. Error texts match those of Redis where possible. */
 import type { NodeName } from '../../base/operation.ts';
 import type { Reply } from '../../harness/wire/resp.ts';
 import type { ClientSession } from './client-session.ts';
 import type { Verbosity } from './log.ts';
 import type { ReplicaStatus } from './status.ts';
 
-/** What these commands need from the replica. */
+/** The interface of the replica that these commands use. */
 export interface Replica {
-  /** An identifier of the cluster that all its replicas have, and no others. */
+  /** The unique id of the cluster, shared by all its replicas. */
   readonly cluster: string;
   readonly name: NodeName;
   status(): ReplicaStatus;
-  /** Value, timestamp and state of a key as this replica holds it. */
+  /** Returns the local value, timestamp and state of a key. */
   peek(key: string): {
     readonly value: Uint8Array | null;
     readonly ts: string;
     readonly state: string;
   };
   setVerbosity(verbosity: Verbosity): void;
-  /** Begins or ends the trace; returns its file. Throws errors of the file system. */
+  /** Starts or stops tracing and returns the path of the trace file. Throws file system errors. */
   setTrace(on: boolean): string;
-  /** Carries out a command of `HERMES …` that the protocol defines; undefined: it has no such command. */
+  /** Executes a protocol-specific `HERMES …` command. Returns undefined if the protocol has no such command. */
   admin(words: readonly string[]): Promise<Reply> | undefined;
-  /** A line of help for each of these commands. */
+  /** One help line per protocol-specific command. */
   readonly adminHelp: readonly string[];
-  /** Carries out `HERMES FAULT …`; undefined: faults are not allowed here. */
+  /** Executes `HERMES FAULT …`. Returns undefined if fault injection is disabled. */
   fault(words: readonly string[]): Promise<Reply> | undefined;
   sessions(): readonly ClientSession[];
   readonly port: number | undefined;
 }
 
-/** `close`: answered with OK, then the connection ends. */
+/** The result of a host command. `close` replies with OK and then closes the connection. */
 export type Answer = Reply | Promise<Reply> | 'close';
 
-/** Answers a command of the host. `name` is in lower case and in the table. */
+/** Handles a host command. `name` must be the lower-case name of a known command. */
 export type AnswerCommand = (
   session: ClientSession,
   name: string,
   args: readonly Uint8Array[],
 ) => Answer;
 
-/** A command that is to be answered. */
+/** A host command with its context. */
 export interface Asked {
   readonly replica: Replica;
   readonly session: ClientSession;
   readonly args: readonly Uint8Array[];
-  /** `args` as text. */
+  /** The arguments decoded as text. */
   readonly words: readonly string[];
 }
 

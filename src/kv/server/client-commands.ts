@@ -1,6 +1,6 @@
 /**
- * Commands that the host answers without the machine: those of the connection itself, those that Redis clients and
- * tools send before they work, and `HERMES …`. Error texts are those of Redis where it has any.
+ * The commands that the host handles without the state machine: connection commands, the commands that Redis clients
+ * and tools send at startup, and `HERMES …`. Error texts match those of Redis where possible.
  */
 import { utf8Text } from '../../base/encodings.ts';
 import { keep } from '../../base/memory.ts';
@@ -22,7 +22,7 @@ import { auth, client, hello, reset } from './client-itself.ts';
 import type { ClientSession } from './client-session.ts';
 import { answerTransaction } from './client-transactions.ts';
 
-/** Answers one of these commands. `name` is in lower case and in the table. */
+/** Handles a host command. `name` must be the lower-case name of a known command. */
 export function answerCommand(
   replica: Replica,
   session: ClientSession,
@@ -58,7 +58,7 @@ const ANSWERS: Readonly<Record<string, (asked: Asked) => Answer>> = {
   dbsize: ({ replica }) => {
     const status = replica.status();
     if (status.state === 'serving') return replyOf(keyCount(status));
-    return error(`this replica is ${status.state}: ask another one`, 'NOTSERVING');
+    return error(`this replica is ${status.state}: try another one`, 'NOTSERVING');
   },
   time: () => {
     const ms = Date.now();
@@ -68,7 +68,7 @@ const ANSWERS: Readonly<Record<string, (asked: Asked) => Answer>> = {
   hermes,
 };
 
-/** The settings that tools ask for before they start (redis-benchmark: `save`, `appendonly`). */
+/** The settings that tools query at startup. For example, redis-benchmark reads `save` and `appendonly`. */
 const SETTINGS: Readonly<Record<string, string>> = {
   save: '',
   appendonly: 'no',
@@ -92,7 +92,9 @@ function config({ words }: Asked): Reply {
       return OK;
     case 'set':
     case 'rewrite':
-      return error(`CONFIG ${sub.toUpperCase()} is not supported: flags of the replica decide`);
+      return error(
+        `CONFIG ${sub.toUpperCase()} is not supported: use the replica's command-line flags`,
+      );
     case 'help':
       return replyOf(['CONFIG GET pattern [pattern ...]']);
     default:

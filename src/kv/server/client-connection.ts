@@ -1,10 +1,9 @@
 /**
- * The connection of one client. Replies are sent in the order of the requests, whatever the order in which they are
- * decided. Requests are pipelined: each is submitted as soon as it is read, except when an earlier one of this
- * connection on the same key is under way that it must not overtake: a client reads what it wrote, as with Redis. While
- * too much is under way, here or at the node, the connection is not read: backpressure instead of errors. Decided
- * replies are encoded in `flush`, which each turn of the node calls with a limit, and no more of them than the client
- * takes.
+ * A client connection. Replies are sent in request order, regardless of the order in which they complete. Requests are
+ * pipelined: each is submitted as soon as it is read, unless it must not overtake an earlier request on the same key,
+ * so that a client reads its own writes as with Redis. When too many requests are in flight on the connection or the
+ * node, reading stops, which applies backpressure instead of returning errors. `flush` encodes completed replies once
+ * per turn, up to a byte limit and no faster than the client reads them.
  */
 import type { Socket } from 'node:net';
 import { Writer } from '../../base/bytes.ts';
@@ -26,29 +25,29 @@ import {
 import type { ClientSession } from './client-session.ts';
 import { IN_REFUSED_TRANSACTION, mayEndTransaction } from './client-transactions.ts';
 
-/** What a connection needs from the node. */
+/** The interface of the server that a connection uses. */
 export interface Submitter {
-  /** True: there is room for one more command. */
+  /** Reports whether the server can accept another command. */
   hasRoom(): boolean;
-  /** Gives a request its id and hands it on. */
+  /** Assigns an id to a request and submits it. */
   submit(request: ClientRequest): void;
-  /** The client left: nobody waits for the result any more. */
+  /** Abandons a request whose client has disconnected. */
   drop(request: ClientRequest): void;
-  /** The connection stopped reading: call `resume` when there is room. */
+  /** Registers a connection that has stopped reading, so that `resume` is called when there is capacity. */
   stalled(connection: ClientConnection): void;
-  /** Call `flush` at the end of this turn. */
+  /** Schedules a call to `flush` at the end of this turn. */
   dirty(connection: ClientConnection): void;
   readonly answer: AnswerCommand;
   closed(connection: ClientConnection): void;
 }
 
-/** Requests of one connection that may be under way at a time. */
+/** The maximum number of in-flight requests per connection. */
 export const MAX_PIPELINE = 512;
-/** Most bytes of replies that may wait for a client that does not read; with more, its requests are not read. */
+/** A connection stops reading requests while more than this many reply bytes are unread by the client. */
 const MAX_UNREAD_BYTES = 1024 * 1024;
 const KEEP_BUFFER_BYTES = 64 * 1024;
 
-/** A request whose commands are not all submitted. */
+/** A request with commands that have not been submitted yet. */
 interface Submitting {
   readonly pending: Pending;
   readonly requests: readonly ClientRequest[];
@@ -64,11 +63,11 @@ export class ClientConnection implements Listener {
   #requests: Pending[] = [];
   #head = 0;
   #submitting: Submitting | undefined;
-  /** Number of commands under way, by `Order`. */
+  /** The number of in-flight commands, indexed by `OrderingClass`. */
   readonly #underWay = [0, 0, 0, 0];
   #waiting = false;
   #ending = false;
-  /** True: the node knows that there is something to flush. */
+  /** Whether a flush is already scheduled. */
   #dirty = false;
   #closed = false;
 
@@ -91,7 +90,7 @@ export class ClientConnection implements Listener {
     socket.on('close', () => this.#close());
   }
 
-  /** Reads on after a stall. */
+  /** Resumes reading after a stall. */
   resume(): void {
     if (!this.#waiting || this.#closed) return;
     this.#waiting = false;
@@ -100,8 +99,8 @@ export class ClientConnection implements Listener {
   }
 
   /**
-   * Writes replies whose turn it is, once in each turn of the event loop: up to `most` bytes, but at least one reply.
-   * The rest follows in the next turn. Returns the number of bytes.
+   * Writes the replies that are ready, up to `maxBytes` but at least one; the rest wait for the next turn. Returns the
+   * number of bytes written.
    */
   flush(most: number): number {
     this.#dirty = false;
@@ -115,12 +114,12 @@ export class ClientConnection implements Listener {
     }
     if (this.#ending && this.#pipelined === 0) this.#socket.end();
     else if (this.#waiting && !this.#full) this.#node.stalled(this);
-    // If the client has to take replies first, `drain` goes on.
+    // If the client has to read first, the `drain` event schedules the next flush.
     if (this.#isReady && !this.#isClogged) this.#toFlush();
     return written;
   }
 
-  /** Encodes replies in the order of the requests. */
+  /** Encodes completed replies in request order. */
   #writeReady(most: number): void {
     const out = this.#out;
     const room = Math.min(most, MAX_UNREAD_BYTES + 1 - this.#socket.writableLength);
@@ -130,7 +129,7 @@ export class ClientConnection implements Listener {
     this.#head = 0;
   }
 
-  /** True: the next request in order is decided. */
+  /** Whether the oldest request has completed. */
   get #isReady(): boolean {
     return this.#requests[this.#head]?.missing === 0;
   }
@@ -139,7 +138,7 @@ export class ClientConnection implements Listener {
     return this.#unread > MAX_UNREAD_BYTES;
   }
 
-  /** Bytes of replies that the client has not taken. */
+  /** The number of reply bytes that the client has not read. */
   get #unread(): number {
     return this.#out.length + this.#socket.writableLength;
   }
@@ -197,7 +196,9 @@ export class ClientConnection implements Listener {
     return args !== undefined;
   }
 
-  /** Stops reading until `resume`. `byOrder`: it waits for an earlier request of its own. */
+  /**
+   * Stops reading until `resume`. `byOrder` means that the connection is waiting for one of its own earlier requests.
+   */
   #stall(byOrder = false): void {
     this.#waiting = true;
     this.#socket.pause();
@@ -233,7 +234,7 @@ export class ClientConnection implements Listener {
     else this.#submitting = { pending: one, requests: one.requests, next: 0 };
   }
 
-  /** Submits the next command of a request; false: it has to wait for an earlier one. */
+  /** Submits the next command of a request. Returns false if it must wait for an earlier one. */
   #submitMore(submitting: Submitting): boolean {
     const { pending, requests } = submitting;
     const request = requests[submitting.next] as ClientRequest;
@@ -248,7 +249,7 @@ export class ClientConnection implements Listener {
     this.#node.submit(request);
   }
 
-  /** True: no earlier request is under way that this command must not overtake. */
+  /** Reports whether the command can be submitted without overtaking an earlier request that it depends on. */
   #mayPass({ command }: ClientRequest, pending: Pending): boolean {
     const alike = this.#underWay[pending.order] as number;
     const others = this.#commandsUnderWay - alike;
@@ -289,14 +290,14 @@ export class ClientConnection implements Listener {
     this.#answered(this.#expectHost(), errorOf(message));
   }
 
-  /** A command is decided: commands that had to wait for it may go on. */
+  /** Handles a completed command, which may unblock the commands that wait for it. */
   decided(pending: Pending): void {
     this.#underWay[pending.order] = (this.#underWay[pending.order] as number) - 1;
     this.#filled(pending);
     if (this.#waiting && !this.#closed) this.#node.stalled(this);
   }
 
-  /** Part of a request is decided. The reply is written once all of it is, and it is the first in order. */
+  /** Counts one completed part of a request. The reply is flushed when all parts are complete and it is the oldest. */
   #filled(pending: Pending): void {
     pending.missing--;
     if (pending.missing === 0 && this.#requests[this.#head] === pending) this.#toFlush();

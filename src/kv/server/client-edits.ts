@@ -1,6 +1,6 @@
 /**
- * Edits of a collection wait here while an earlier one of their key is under way, and then go to the machine as one row.
- * Hermes sends the whole value with each update, so a long list would otherwise be sent once for each element.
+ * Queues the edits of a collection while an earlier edit of its key is in flight, and then submits them as one batch.
+ * Hermes sends the whole value with every update, so a long list would otherwise be sent once per element.
  */
 import { joined } from '../../base/memory.ts';
 import type { Bytes, Command, Key, Result } from '../../base/operation.ts';
@@ -9,7 +9,7 @@ import type { Asked } from '../resp/resp-interpret.ts';
 import type { RespVersion } from '../../harness/wire/resp.ts';
 import type { ClientRequest } from './client-request.ts';
 
-/** A row of several edits is no longer than this. */
+/** The maximum size of a batch with more than one edit. */
 const ROW_BYTES = 1024 * 1024;
 
 export function editOf(
@@ -21,9 +21,9 @@ export function editOf(
 }
 
 export class EditRows {
-  /** Edits that are not answered. */
+  /** The number of pending edits. */
   size = 0;
-  /** Of each key, in the order in which they came. The first ones are under way. */
+  /** The pending edits of each key in arrival order. The first ones are in flight. */
   readonly #edits = new Map<Key, ClientRequest[]>();
   readonly #submit: (row: ClientRequest) => void;
 
@@ -42,7 +42,7 @@ export class EditRows {
     this.#edits.set(key, edits);
     const row = firstRow(edits);
     const take = (result: Result): void => {
-      // Edits that the machine did not get to stay first in line. An error is that of the whole row.
+      // Edits that the state machine did not reach stay at the front of the queue. An error applies to the whole batch.
       const results = result.type === 'value' ? resultsOf(result.value) : row.map(() => result);
       this.size -= results.length;
       for (const [i, edit] of edits.splice(0, results.length).entries())

@@ -1,4 +1,4 @@
-/** `HERMES …`: questions to a replica about itself, and orders to it. */
+/** The `HERMES …` commands, which inspect and control a replica. */
 import { base64Text, exactText, latin1Text } from '../../base/encodings.ts';
 import { OK, type Reply } from '../../harness/wire/resp.ts';
 import { replyOf, type ReplySource } from '../resp/resp-write.ts';
@@ -13,14 +13,14 @@ import {
 import type { Verbosity } from './log.ts';
 
 const helpOf = ({ adminHelp }: Replica): readonly string[] => [
-  'HERMES WHO          name of this replica and of its cluster as a JSON document',
-  'HERMES STATUS       this replica as a JSON document',
-  'HERMES VIEW         epoch and members as a JSON document',
-  'HERMES PEEK key     value, timestamp and state of a key here, beside the protocol',
+  'HERMES WHO          the names of this replica and its cluster, as JSON',
+  'HERMES STATUS       the status of this replica, as JSON',
+  'HERMES VIEW         the epoch and members, as JSON',
+  'HERMES PEEK key     the local value, timestamp and state of a key, bypassing the protocol',
   ...adminHelp,
-  'HERMES FAULT …      for tests, with --fault-points: disturb clock or disk',
-  'HERMES VERBOSE 0|1|2  what is logged: 1 changes of state, 2 every message',
-  'HERMES TRACE ON|OFF  a file gets every message, change of a key and step; its name',
+  'HERMES FAULT …      inject clock or disk faults for testing; requires --fault-points',
+  'HERMES VERBOSE 0|1|2  set the log level: 1 logs state changes, 2 logs every message',
+  'HERMES TRACE ON|OFF  record every message, key change and step; returns the file name',
 ];
 
 export function hermes({ replica, args, words }: Asked): Answer {
@@ -41,19 +41,19 @@ export function hermes({ replica, args, words }: Asked): Answer {
     }
     case 'verbose': {
       if (!/^[012]$/.test(rest[0] ?? '') || rest.length !== 1)
-        return error('HERMES VERBOSE takes 0, 1 or 2');
+        return error('HERMES VERBOSE expects 0, 1 or 2');
       replica.setVerbosity(Number(rest[0]) as Verbosity);
       return OK;
     }
     case 'trace': {
       if (!/^(on|off)$/i.test(rest[0] ?? '') || rest.length !== 1)
-        return error('HERMES TRACE takes ON or OFF');
+        return error('HERMES TRACE expects ON or OFF');
       return traced(replica, rest[0]?.toLowerCase() === 'on');
     }
     case 'fault':
       return (
         replica.fault(rest) ??
-        error('HERMES FAULT is for tests: start the replica with --fault-points')
+        error('HERMES FAULT is disabled: start the replica with --fault-points')
       );
     case 'help':
       return replyOf([...helpOf(replica)] satisfies ReplySource);
@@ -70,7 +70,7 @@ function traced(replica: Replica, on: boolean): Reply {
   }
 }
 
-/** Bytes in JSON: as text if they are UTF-8, else as base64. */
+/** Represents bytes in JSON: as text if they are valid UTF-8, and otherwise as base64. */
 function valueDocument(value: Uint8Array | null): { utf8: string } | { b64: string } | null {
   if (value === null) return null;
   const text = exactText(value);

@@ -1,15 +1,15 @@
 /**
- * `INFO`, for people, and for libraries and tools that look for certain fields of Redis before they work. Most of them
- * read all sections as one table, so the names of fields are unique across sections.
+ * The `INFO` command, for users and for clients that check certain Redis fields at startup. Most clients read all
+ * sections as one table, so field names are unique across sections.
  */
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeStatus } from '../../base/operation.ts';
 import type { ReplicaStatus } from './status.ts';
 
-/** Sections of `INFO` in order. */
+/** The sections of `INFO`, in order. */
 export type InfoSections = Readonly<Record<string, Readonly<Record<string, string | number>>>>;
 
-/** The version of Redis that our replies resemble. Clients choose their features by it. */
+/** The Redis version that the replica reports, from which clients infer the available features. */
 export const REDIS_VERSION = '7.2.0';
 
 export function infoSections(status: ReplicaStatus, port: number | undefined): InfoSections {
@@ -74,7 +74,7 @@ export function infoSections(status: ReplicaStatus, port: number | undefined): I
   };
 }
 
-/** The text of `INFO` with these sections, in any letter case; none named: all. */
+/** Formats the requested `INFO` sections, matched case-insensitively, or all sections if none is named. */
 export function infoText(sections: InfoSections, wanted: readonly string[]): string {
   const names = new Set(wanted.map((name) => name.toLowerCase()));
   const all = names.size === 0 || ['all', 'default', 'everything'].some((name) => names.has(name));
@@ -88,7 +88,9 @@ export function infoText(sections: InfoSections, wanted: readonly string[]): str
     .join('\r\n');
 }
 
-/** Number of keys that hold a value. If the protocol does not tell them from deleted ones, all keys are counted. */
+/**
+ * Returns the number of keys that have a value. Deleted keys are included if the protocol does not distinguish them.
+ */
 export function keyCount({ keys }: NodeStatus): number {
   return keys['present'] ?? keys['all'] ?? Object.values(keys).reduce((sum, n) => sum + n, 0);
 }

@@ -1,4 +1,4 @@
-/** Commands about the connection itself: `HELLO`, `AUTH`, `CLIENT`, `RESET`. */
+/** The connection commands `HELLO`, `AUTH`, `CLIENT` and `RESET`. */
 import { OK, type Reply } from '../../harness/wire/resp.ts';
 import { replyOf } from '../resp/resp-write.ts';
 import {
@@ -14,7 +14,7 @@ import { describeSession } from './client-session.ts';
 
 const WRONG_PASSWORD = error('invalid username-password pair or user is disabled.', 'WRONGPASS');
 
-/** Clients have no passwords: as in a Redis without one, the user `default` needs none. */
+/** There are no client passwords. As in a Redis without one, the `default` user always authenticates. */
 export function auth({ words }: Asked): Answer {
   if (words.length > 2) return error('syntax error');
   return words.length === 1 || words[0] === 'default' ? OK : WRONG_PASSWORD;
@@ -27,7 +27,7 @@ export function reset({ session }: Asked): Answer {
   return simple('RESET');
 }
 
-/** `HELLO [2|3 [AUTH user password] [SETNAME name]]`. Nothing changes unless all of it is right. */
+/** Handles `HELLO [2|3 [AUTH user password] [SETNAME name]]`. Nothing changes unless all arguments are valid. */
 export function hello({ replica, session, words }: Asked): Reply {
   const [version, ...rest] = words;
   if (version !== undefined && !/^\d+$/.test(version))
@@ -66,7 +66,7 @@ function isName(name: string): boolean {
   return /^[!-~]*$/.test(name);
 }
 
-/** Subcommands of `CLIENT`: how many words follow at least and at most, and the answer. */
+/** The subcommands of `CLIENT`, each with its minimum and maximum number of arguments and its handler. */
 const SUBCOMMANDS: Readonly<
   Record<string, readonly [least: number, most: number, answer: (asked: Asked) => Reply]>
 > = {
@@ -76,11 +76,11 @@ const SUBCOMMANDS: Readonly<
   setinfo: [2, 2, setInfo],
   info: [0, 0, ({ session }) => replyOf(`${describeSession(session)}\n`)],
   list: [0, Infinity, list],
-  // OK is true without doing anything: clients are never evicted for lack of memory, and keys have no age.
+  // These are no-ops, because clients are never evicted and keys have no access time.
   'no-evict': [1, 1, onOrOff],
   'no-touch': [1, 1, onOrOff],
-  reply: [1, 1, only('on', 'every command is answered: only ON is known')],
-  tracking: [1, Infinity, only('off', 'clients are not told of changed keys')],
+  reply: [1, 1, only('on', 'only CLIENT REPLY ON is supported')],
+  tracking: [1, Infinity, only('off', 'client tracking is not supported')],
   getredir: [0, 0, () => replyOf(-1)],
   help: [0, 0, () => replyOf(HELP)],
 };
@@ -104,7 +104,7 @@ function onOrOff({ words }: Asked): Reply {
   return /^(on|off)$/i.test(words[1] ?? '') ? OK : error('syntax error');
 }
 
-/** Takes this word alone. */
+/** Creates a handler that accepts only this argument. */
 function only(word: string, otherwise: string): (asked: Asked) => Reply {
   return ({ words }) => (words[1]?.toLowerCase() === word ? OK : error(otherwise));
 }
@@ -120,7 +120,7 @@ function setName({ session, words }: Asked): Reply {
   return OK;
 }
 
-/** `LIST [TYPE normal|master|replica|pubsub] [ID id ...]`. All clients are normal ones. */
+/** Handles `LIST [TYPE normal|master|replica|pubsub] [ID id ...]`. All clients have type normal. */
 function list({ replica, words }: Asked): Reply {
   let chosen = replica.sessions();
   const [option, ...values] = words.slice(1);

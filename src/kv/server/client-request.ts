@@ -1,6 +1,6 @@
 /**
- * Requests of one connection between reading and answering. A request for one command is a single object throughout:
- * the machine gets it, it receives the result, and it keeps the place of the reply.
+ * The requests of a connection between parsing and replying. A single-command request is one object throughout: it is
+ * the state machine's input, receives the result and holds the reply's position in the pipeline.
  */
 import type { Writer } from '../../base/bytes.ts';
 import type { Command, Result } from '../../base/operation.ts';
@@ -8,22 +8,22 @@ import type { WriteResult, WriteResults } from '../resp/resp-results.ts';
 import { writeReply } from '../resp/resp-write.ts';
 import type { Reply, RespVersion } from '../../harness/wire/resp.ts';
 
-/** A command as the machine takes it. */
+/** A command in the form of a state machine input. */
 export interface ClientRequest {
   readonly kind: 'request';
-  /** Set when it is submitted; 0 until then. */
+  /** The request id, which is 0 until the command is submitted. */
   id: number;
   readonly command: Command;
-  /** Set when the machine takes it. */
+  /** The deadline, which is set when the state machine receives the command. */
   deadlineUs: number;
-  /** Called once, with the result. */
+  /** Receives the result. It is called exactly once. */
   take(result: Result): void;
 }
 
 /**
- * Which commands on the same key may be under way together. Reads may overtake each other, the machine keeps the
- * order of blind writes, and the host that of edits. All others have to wait: a read could overtake a write, or an update another that is tried
- * again.
+ * The classes of commands that may be in flight together on one key. Reads may be reordered freely, the state machine
+ * preserves the order of blind writes, and the host preserves that of edits. Any other combination must wait, because a
+ * read could overtake a write, or an update could overtake one that is being retried.
  */
 export const ORDER = { read: 0, write: 1, edit: 2, update: 3, host: 4 } as const;
 export type Order = (typeof ORDER)[keyof typeof ORDER];
@@ -34,25 +34,25 @@ export function orderOf(command: Command): Order {
   return command.f === 'set' ? ORDER.write : ORDER.update;
 }
 
-/** A request that was read and is not answered yet. */
+/** A request that has been parsed but has no reply yet. */
 export interface Pending {
-  /** The class of its commands. */
+  /** The ordering class of its commands. */
   readonly order: Order;
-  /** Its only command; undefined: it has several, or none. */
+  /** Its command, if it has exactly one. */
   readonly command: Command | undefined;
-  /** Its commands for the machine. */
+  /** Its commands for the state machine. */
   readonly requests: readonly ClientRequest[];
-  /** Number of results that are missing; at 0 the reply can be written. */
+  /** The number of outstanding results. The reply can be written when it reaches 0. */
   missing: number;
   write(w: Writer): void;
 }
 
-/** Called when a command of a request is decided. */
+/** Is notified when a command of a request completes. */
 export interface Listener {
   decided(pending: Pending): void;
 }
 
-/** A request for one command. */
+/** A request that consists of one command. */
 export class OneCommand implements Pending, ClientRequest {
   readonly kind = 'request';
   id = 0;
@@ -87,7 +87,7 @@ export class OneCommand implements Pending, ClientRequest {
   }
 }
 
-/** A request that was split into a command for each of its keys. */
+/** A request that was split into one command per key. */
 export class ManyCommands implements Pending {
   readonly command = undefined;
   readonly order: Order;
@@ -124,7 +124,7 @@ export class ManyCommands implements Pending {
   }
 }
 
-/** A request that the host answers, perhaps later. */
+/** A request that the host handles itself, possibly asynchronously. */
 export class HostAnswer implements Pending {
   readonly command = undefined;
   readonly order = ORDER.host;

@@ -7,7 +7,7 @@ import { ClientServer, TURN_BYTES } from './client-server.ts';
 
 const VALUE_BYTES = 200_000;
 
-/** A client server on a machine that answers every GET at once, in turns as a replica has them. */
+/** A client server with a stub state machine that completes every GET immediately and runs in turns like a replica. */
 class Lab {
   readonly server: ClientServer;
   readonly turns: number[] = [];
@@ -90,7 +90,7 @@ const gets = (...keys: readonly string[]): Buffer =>
 const text = (reply: Reply | undefined): string =>
   reply?.type === 'bulk' ? latin1Text(reply.value) : (reply?.type ?? 'nothing');
 
-test('a turn writes so much and no more, whatever was asked for at once', async () => {
+test('limits the bytes written per turn, however much was requested', async () => {
   const lab = makeLab();
   const greedy = await lab.open();
   const all = replies(greedy, 500);
@@ -103,7 +103,7 @@ test('a turn writes so much and no more, whatever was asked for at once', async 
   expect(lab.turns.length).toBeGreaterThanOrEqual(sum / (TURN_BYTES + VALUE_BYTES + 100));
 });
 
-test('replies keep the order of their requests over many turns, host and machine mixed', async () => {
+test('keeps replies in request order across turns, for host and state machine commands', async () => {
   const lab = makeLab();
   const socket = await lab.open();
   const keys = Array.from({ length: 120 }, (_, i) => (i % 3 === 0 ? 'big' : `k${i}`));
@@ -117,7 +117,7 @@ test('replies keep the order of their requests over many turns, host and machine
   }
 });
 
-test('a client that asks for little is served between those that ask for much', async () => {
+test('serves a light client fairly between heavy ones', async () => {
   const lab = makeLab();
   const greedy = await Promise.all([lab.open(), lab.open(), lab.open()]);
   const modest = await lab.open();
@@ -135,7 +135,7 @@ test('a client that asks for little is served between those that ask for much', 
   expect(greedyGot).toBeGreaterThan(0);
 });
 
-test('a client that does not read holds up itself alone, and gets the rest when it reads', async () => {
+test('a client that does not read blocks only itself, and receives the rest when it reads', async () => {
   const lab = makeLab();
   const deaf = await lab.open();
   const other = await lab.open();
@@ -143,7 +143,7 @@ test('a client that does not read holds up itself alone, and gets the rest when 
   deaf.write(gets(...Array.from({ length: 300 }, () => 'big')));
   await new Promise((resolve) => setTimeout(resolve, 100));
   const stuckAt = lab.turns.reduce((a, b) => a + b, 0);
-  // What the kernel takes, and what waits in the process: far from all of it.
+  // Only the kernel's buffers and the process's limit are filled, which is far less than the total.
   expect(stuckAt).toBeLessThan(150 * VALUE_BYTES);
   const answer = replies(other, 1);
   other.write(gets('x'));

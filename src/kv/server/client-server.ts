@@ -1,6 +1,6 @@
 /**
- * Serves clients by RESP, on TCP and on a unix socket: takes connections, passes their commands to the machine and
- * results back, and stops reading from connections while too much is under way.
+ * Serves RESP clients on TCP and on a unix socket. It passes their commands to the state machine, returns the results,
+ * and stops reading while too many commands are in flight.
  */
 import { createServer, type Server, type Socket } from 'node:net';
 import type { Result } from '../../base/operation.ts';
@@ -13,25 +13,25 @@ import { type EarlyListener, type HostPort, listenOn, listenOnSocket } from './l
 import { UnderWay } from './under-way.ts';
 
 /**
- * The most commands that may be under way at a node. With more, connections are not read, so that no queue of the
- * machine overflows, whatever the keys are.
+ * The maximum number of in-flight commands per node. It is low enough that no queue of the state machine can overflow,
+ * even if all commands access one key.
  */
 export const MAX_UNDER_WAY = 1000;
 const MAX_CONNECTIONS = 10_000;
 /**
- * Most bytes of replies that are written in one turn, over all connections, and the least share of each. More replies
- * wait for the next turn: however much clients ask for at once, messages of peers and timers are handled in between.
+ * The maximum reply bytes written per turn across all connections, and each connection's minimum share. Further replies
+ * wait for the next turn, so that large responses cannot starve peer messages and timers.
  */
 export const TURN_BYTES = 1024 * 1024;
 const LEAST_BYTES = 16 * 1024;
 
 export interface ClientServerOptions {
-  /** Takes a request for the machine; `reply` gets its result. */
+  /** Submits a request to the state machine. Its result is returned through `reply`. */
   readonly onRequest: (request: ClientRequest) => void;
-  /** The client of this request left. */
+  /** Reports that the client of this request has disconnected. */
   readonly onGone: (id: number) => void;
   readonly answer: AnswerCommand;
-  /** There is something to flush: a turn is needed. */
+  /** Requests a turn because there is something to flush. */
   readonly wake: () => void;
 }
 
@@ -52,7 +52,7 @@ export class ClientServer implements Submitter {
     this.answer = options.answer;
   }
 
-  /** Throws a `UserError` if the port is taken. */
+  /** Throws a `UserError` if the port is in use. */
   async listen(at: HostPort): Promise<void> {
     await listenOn(this.#server(), at, 'clients');
   }
@@ -62,7 +62,7 @@ export class ClientServer implements Submitter {
     else this.#server(listener.serve((socket) => this.#accept(socket)));
   }
 
-  /** TCP port for clients; undefined: none. */
+  /** The TCP port for clients, if there is one. */
   get port(): number | undefined {
     for (const server of this.#servers) {
       const address = server.address();
@@ -79,7 +79,7 @@ export class ClientServer implements Submitter {
     return this.#underWay.size;
   }
 
-  /** Passes on the machine's answer to a request. If nobody waits for it any more it is dropped. */
+  /** Completes a request with the state machine's result. The result is dropped if the client has disconnected. */
   reply(id: number, result: Result): void {
     const request = this.#underWay.take(id);
     if (request === undefined) return;
@@ -87,14 +87,15 @@ export class ClientServer implements Submitter {
     request.take(result);
   }
 
-  /** Gives the same answer to everything under way: the machine that knew of it is gone. */
+  /** Completes all in-flight requests with the same result, after their state machine has been replaced. */
   replyAll(result: Result): void {
     for (const { id } of this.#underWay.all()) this.reply(id, result);
   }
 
   /**
-   * Writes replies, then lets stalled connections go on while there is room. Called once in each turn. Connections have
-   * equal shares of it; those that it was too short for come first in the next. Returns the number of bytes.
+   * Writes replies and then resumes stalled connections while there is capacity. It is called once per turn.
+   * Connections get equal shares, and those that were skipped go first in the next turn. Returns the number of bytes
+   * written.
    */
   flush(): number {
     const dirty = this.#dirty;

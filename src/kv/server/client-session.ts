@@ -1,4 +1,4 @@
-/** The data of a connection, which `CLIENT` shows. */
+/** The per-connection state that `CLIENT` reports. */
 import type { RespVersion } from '../../harness/wire/resp.ts';
 
 export interface ClientSession {
@@ -9,11 +9,11 @@ export interface ClientSession {
   name: string;
   libName: string;
   libVersion: string;
-  /** True: `MULTI` was refused, and neither `EXEC` nor `DISCARD` has followed. Until then no command is carried out. */
+  /** Whether a rejected `MULTI` is still open. Until `EXEC` or `DISCARD`, all commands are rejected. */
   refusesAll: boolean;
-  /** When bytes last came from the client. */
+  /** The time at which the client last sent data. */
   heardMs: number;
-  /** Bytes of requests that have not arrived in full, and of replies that the client has not taken. */
+  /** Returns the buffered bytes of unparsed requests and of unread replies. */
   held(): { readonly requests: number; readonly replies: number };
 }
 
@@ -34,8 +34,8 @@ export function newSession(id: number, address: string): ClientSession {
 }
 
 /**
- * A line of `CLIENT LIST`. It has all fields of Redis, since some libraries need each of them. There are no
- * transactions and no subscriptions (`multi=-1`, `sub=0`).
+ * Formats a line of `CLIENT LIST` with all of Redis's fields, because some libraries require them. There are no
+ * transactions or subscriptions (`multi=-1`, `sub=0`).
  */
 export function describeSession(s: ClientSession): string {
   const seconds = (sinceMs: number): number => Math.floor((performance.now() - sinceMs) / 1000);

@@ -6,9 +6,9 @@ import type { Replica } from './client-answers.ts';
 import { answerCommand } from './client-commands.ts';
 import { ClientServer } from './client-server.ts';
 
-/** All that the commands here ask of a replica. */
+/** A stub with only the replica methods that these commands use. */
 const replica = { status: () => ({ version: '1.0.0' }) } as Replica;
-/** Keys that were written, in order. */
+/** The keys that were written, in order. */
 let written: string[] = [];
 let server: ClientServer;
 
@@ -29,7 +29,7 @@ beforeEach(() => {
   written = [];
 });
 
-/** Sends lines in one piece and returns the replies: the message of an error, `ok` for all else. */
+/** Sends the lines in one write and returns the replies: an error's message, or `ok` for anything else. */
 function say(lines: readonly string[], inline = false): Promise<string[]> {
   const socket = connect(server.port as number, '127.0.0.1');
   const parser = new ReplyParser();
@@ -53,8 +53,8 @@ function say(lines: readonly string[], inline = false): Promise<string[]> {
 describe.each([
   ['arrays', false],
   ['inline commands', true],
-])('a transaction of %s', (_name, inline) => {
-  test.each(['RESP2', 'RESP3'])('is refused whole, %s', async (version) => {
+])('a transaction from %s', (_name, inline) => {
+  test.each(['RESP2', 'RESP3'])('is rejected as a whole (%s)', async (version) => {
     const lines = ['SET a 1', 'MULTI', 'SET b 2', 'PING', 'NOPE', 'SET c', 'EXEC', 'SET d 4'];
     const [, ...said] = await say([`HELLO ${version.at(-1)}`, ...lines], inline);
     expect(written).toEqual(['a', 'd']);
@@ -68,7 +68,7 @@ describe.each([
   });
 });
 
-test('DISCARD and RESET end it too, a second MULTI does not, and WATCH names the way without', async () => {
+test('DISCARD and RESET end a rejected transaction, a second MULTI does not, and WATCH suggests an alternative', async () => {
   const said = await say([
     ...['MULTI', 'SET a 1', 'MULTI', 'SET b 1', 'DISCARD', 'SET c 1'],
     ...['multi', 'SET d 1', 'RESET', 'SET e 1', 'EXEC', 'DISCARD', 'WATCH k', 'UNWATCH'],
@@ -82,7 +82,7 @@ test('DISCARD and RESET end it too, a second MULTI does not, and WATCH names the
   ]);
 });
 
-test('whatever is sent in whatever order: a write happens where no refused MULTI is open', async () => {
+test('executes a write only outside a rejected MULTI, for any sequence of commands', async () => {
   const word = fc.constantFrom('SET', 'SET', 'MULTI', 'EXEC', 'DISCARD', 'WATCH k', 'EXEC x');
   await fc.assert(
     fc.asyncProperty(fc.array(word, { minLength: 1, maxLength: 30 }), async (words) => {

@@ -31,8 +31,8 @@ beforeAll(async () => {
 });
 afterAll(() => trio[Symbol.asyncDispose]());
 
-describe('our own connection', () => {
-  test('sees one value through all replicas, in either version, by TCP and unix socket', async () => {
+describe('the built-in RESP client', () => {
+  test('reads the same value from all replicas, in RESP2 and RESP3, over TCP and a unix socket', async () => {
     await using a = await Connection.open(n1.port);
     await using b = await Connection.open(n2.socket);
     await using c = await Connection.open(n3.port);
@@ -53,7 +53,7 @@ describe('our own connection', () => {
     expect(await b.say('INCR one')).toBe('-ERR value is not an integer or out of range');
   });
 
-  test('gets Redis’ own answers around the keys', async () => {
+  test('gets the same replies as from Redis for connection and server commands', async () => {
     await using a = await Connection.open(n1.port);
     const said: [string, string | RegExp][] = [
       ['PING', 'PONG'],
@@ -102,7 +102,7 @@ describe('our own connection', () => {
     await a.closed;
   });
 
-  test('DBSIZE and INFO count keys that are there, at every replica', async () => {
+  test('DBSIZE and INFO count existing keys at every replica', async () => {
     const clients = await Promise.all([n1, n2, n3].map((node) => Connection.open(node.port)));
     const [a] = clients as [Connection];
     const sizes = async (): Promise<number[]> =>
@@ -116,7 +116,7 @@ describe('our own connection', () => {
     await Promise.all(clients.map((c) => c[Symbol.asyncDispose]()));
   });
 
-  test('INFO has no field twice: libraries read it as one table', async () => {
+  test('INFO has no duplicate field, because libraries read it as one table', async () => {
     await using a = await Connection.open(n1.port);
     const info = await a.say('INFO');
     const fields = [...info.matchAll(/^([^#:\r\n]+):/gm)].map(([, field]) => field);
@@ -125,7 +125,7 @@ describe('our own connection', () => {
     expect(info).toMatch(/^role:master\r$/m);
   });
 
-  test('pipelined: replies come in the order of the requests, whatever takes longer', async () => {
+  test('returns pipelined replies in request order even if some take longer', async () => {
     await using a = await Connection.open(n1.port);
     const lines = Array.from({ length: 3000 }, (_, i) => [
       `SET p${i % 50} ${i}`,
@@ -142,7 +142,7 @@ describe('our own connection', () => {
     expect(replies.filter((_r, i) => i % 5 === 4).every((r) => r === 'x')).toBe(true);
   });
 
-  test('pipelined: a client reads what it wrote, whatever else is done to the key', async () => {
+  test('lets a pipelining client read its own writes despite concurrent updates', async () => {
     await using a = await Connection.open(n1.port);
     await using b = await Connection.open(n2.port);
     const others = Promise.all(Array.from({ length: 300 }, () => b.say('INCRBY own 1000000')));
@@ -156,7 +156,7 @@ describe('our own connection', () => {
     for (let i = 0; i < 100; i++) {
       const [, incr, own, owns, , length, strlen, mine, , again] = got.slice(i * 10) as string[];
       const after = (n: string | undefined): number => Number(/\d+/.exec(n ?? '')?.[0]);
-      // Others only ever add: what this client reads is never less than what it made.
+      // Other clients only increment, so this client never reads less than its own result.
       expect(after(own)).toBeGreaterThanOrEqual(after(incr));
       expect(after(owns)).toBeGreaterThanOrEqual(after(own));
       expect([length, strlen, mine, again]).toEqual([
@@ -169,7 +169,7 @@ describe('our own connection', () => {
     await others;
   });
 
-  test('more requests for one key than its queue takes: held up, never refused', async () => {
+  test("applies backpressure instead of rejecting requests that exceed a key's queue", async () => {
     await using a = await Connection.open(n1.port);
     await using b = await Connection.open(n2.port);
     await a.say('SET hot 0');
@@ -182,7 +182,7 @@ describe('our own connection', () => {
     expect(await a.say('GET hot')).toBe('6000');
   }, 120_000);
 
-  test('a client that asks much and reads nothing is held up; others are served', async () => {
+  test('stalls a client that does not read its replies while serving others', async () => {
     await using a = await Connection.open(n1.port);
     await using b = await Connection.open(n1.port);
     expect(show(await b.raw(encodeRequest(['SET', 'big', 'x'.repeat(1_000_000)])))).toBe('OK');
@@ -195,13 +195,13 @@ describe('our own connection', () => {
     }
     const info = await b.say('INFO memory');
     expect(Number(/used_memory:(\d+)/.exec(info)?.[1])).toBeLessThan(2_500_000_000);
-    // Writing half a gigabyte in one turn may take longer than the others wait for a heartbeat.
+    // Writing half a gigabyte in one turn could delay heartbeats beyond the suspicion timeout.
     a.socket.destroy();
     await eventually(async () => (await status(n1)).state === 'serving');
   });
 
   test.each(['*1\r\n$x\r\n', '*99999999\r\n', '*1\r\n$99999999\r\n', 'SET "a\r\n'])(
-    'that breaks the protocol (%j) hears why and is closed',
+    'receives an error and is disconnected after a protocol violation (%j)',
     async (garbage) => {
       await using a = await Connection.open(n1.port);
       expect(show(await a.raw(garbage))).toMatch(/^-ERR Protocol error/);
@@ -211,7 +211,7 @@ describe('our own connection', () => {
     },
   );
 
-  test('may leave in the midst of its requests', async () => {
+  test('may disconnect while its requests are in flight', async () => {
     for (let i = 0; i < 20; i++) {
       const a = await Connection.open(n1.port);
       for (let j = 0; j < 100; j++) a.raw(encodeRequest(['INCR', 'left'])).catch(() => undefined);
@@ -224,7 +224,7 @@ describe('our own connection', () => {
 });
 
 describe.skipIf(!hasTools)('redis-tools', () => {
-  test('redis-cli works, with RESP2 and RESP3, and typed at', async () => {
+  test('redis-cli works with RESP2, RESP3 and interactive input', async () => {
     const cli = async (...args: string[]): Promise<string> =>
       (await run('redis-cli', ['-h', '127.0.0.1', ...args])).stdout.trim();
     expect(await cli('-p', String(n1.port), 'SET', 'cli', 'works')).toBe('OK');
@@ -233,7 +233,7 @@ describe.skipIf(!hasTools)('redis-tools', () => {
     expect(await cli('-p', String(n1.port), 'COMMAND', 'DOCS', 'get')).toContain('summary');
   });
 
-  test('redis-benchmark runs all that it runs by default', async () => {
+  test('redis-benchmark completes its default suite', async () => {
     const { stdout } = await run('redis-benchmark', ['-p', String(n1.port), '-n', '1000', '--csv']);
     for (const name of ['LPUSH', 'SPOP', 'HSET', 'ZPOPMIN', 'LRANGE_600', 'MSET'])
       expect(stdout).toContain(`\n"${name}`);
@@ -241,7 +241,7 @@ describe.skipIf(!hasTools)('redis-tools', () => {
     expect(await other.say('LLEN mylist')).toBe(':1000');
   }, 120_000);
 
-  test('redis-benchmark runs, pipelined and not, on one key and on many', async () => {
+  test('redis-benchmark runs with and without pipelining, on one key and on many', async () => {
     const shapes = [
       ['-P', '16'],
       ['-P', '16', '-r', '1000'],
@@ -273,7 +273,7 @@ describe.skipIf(!hasTools)('redis-tools', () => {
   });
 });
 
-describe('clients from npm, unmodified', () => {
+describe('unmodified npm clients', () => {
   test('ioredis', async () => {
     const a = new Redis(n1.port, '127.0.0.1');
     const b = new Redis(n2.socket);

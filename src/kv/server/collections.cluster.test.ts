@@ -1,4 +1,4 @@
-/** Lists, sets, hashes, sorted sets and streams on real replicas, with a redis-server as their twin. */
+/** Tests lists, sets, hashes, sorted sets and streams on real replicas, using redis-server as the reference. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { describe, expect, test } from 'vitest';
@@ -11,7 +11,7 @@ import { Connection, eventually, show, startReplicas, type TestReplica } from '.
 
 const hasRedis = spawnSync('redis-server', ['--version']).status === 0;
 
-/** Requests by the kind of their key. Each capital letter is drawn from `WORDS`. */
+/** Request templates by key type. Each capital letter is replaced by a random choice from `WORDS`. */
 const FORMS = {
   list: 'lpush V,lpush V V V,rpush V,rpush V V V,lpop,rpop,lpop N,rpop N,llen,lrange N N,lrange 0 -1,lindex N,ltrim N N',
   set: 'sadd V,sadd V V V,srem V V,scard,sismember V,smembers,spop 0,spop 99,spop x',
@@ -31,7 +31,7 @@ const WORDS: Readonly<Record<string, readonly string[]>> = {
   B: ['-', '-', '+', '+', '1', '2-5', '(2-5', '(3', '9', '9-1', 'x'],
 };
 
-/** Mostly of one kind, on one of two keys. */
+/** Generates requests, mostly of one type, on one of two keys. */
 function requests(draw: Random, key: string): string[][] {
   const all = Object.values(FORMS);
   const usual = draw.pick(all.slice(0, -1));
@@ -42,7 +42,10 @@ function requests(draw: Random, key: string): string[][] {
   });
 }
 
-/** Sets and hashes have no order, and errors count by their first word: the others change with the version of Redis. */
+/**
+ * Normalizes a reply: sets and hashes are unordered, and errors are compared by prefix because their text varies
+ * between Redis versions.
+ */
 function told([name]: readonly string[], reply: Reply): unknown {
   if (reply.type === 'error') return reply.code;
   if (!/^(smembers|spop|hgetall|hkeys|hvals)$/.test(name ?? '')) return reply;
@@ -69,16 +72,16 @@ async function startRedis(): Promise<AsyncDisposable & { port: number }> {
   return { port, [Symbol.asyncDispose]: stop };
 }
 
-/** No replica is taken for dead on a busy machine. */
+/** Slower timers keep replicas from being suspected on a busy machine. */
 const PATIENT = ['--time-scale', '5'];
 
-test('every command on collections is among those that are compared', () => {
+test('the comparison covers every collection command', () => {
   const compared = Object.values(FORMS).flatMap((forms) => forms.match(/(?<=^|,)\w+/g));
   expect(compared).toEqual(expect.arrayContaining([...COLLECTION_COMMANDS.keys()]));
 });
 
 test.skipIf(!hasRedis).each([2, 3])(
-  'pipelined requests get the replies that Redis gives, in RESP%i',
+  'pipelined requests get the same replies as from Redis in RESP%i',
   async (version) => {
     await using trio = await startReplicas(3, PATIENT);
     await using redis = await startRedis();
@@ -91,7 +94,7 @@ test.skipIf(!hasRedis).each([2, 3])(
         Promise.all(asked.map(async (args) => told(args, await client.call(...args))));
       const [got, expected] = await Promise.all([replies(ours), replies(theirs)]);
       for (const [i, reply] of got.entries()) {
-        // Of wrong arguments for a key of the wrong kind, Redis mostly names the arguments.
+        // For invalid arguments on a key of the wrong type, Redis usually reports the arguments.
         if (reply === 'WRONGTYPE' && expected[i] === 'ERR') continue;
         expect(reply, `seed ${seed}: ${asked[i]?.join(' ')}`).toEqual(expected[i]);
       }
@@ -101,7 +104,7 @@ test.skipIf(!hasRedis).each([2, 3])(
 );
 
 describe.each(['hermes', 'raft', 'craq'])('with %s', (protocol) => {
-  test('what clients of all replicas push at once is popped once, in the order of each', async () => {
+  test("pops each concurrently pushed element exactly once, in each client's order", async () => {
     await using trio = await startReplicas(3, ['--protocol', protocol, ...PATIENT]);
     const clients = await Promise.all(trio.nodes.map((node) => Connection.open(node.port)));
     const numbers = Array.from({ length: 1500 }, (_, i) => i);

@@ -1,6 +1,7 @@
 /**
- * `--drop-root`: the replica gives up root before it reads its data or anything that a client sent. Node, the sources
- * and the state directory may all lie under root's home, so it cannot simply be started as another user.
+ * Implements `--drop-root`: the replica drops root privileges before it reads its data or any client input. Node.js,
+ * the sources and the state directory may all be under root's home directory, so the process cannot simply start as
+ * another user.
  */
 import { chownSync, fchownSync } from 'node:fs';
 import { join } from 'node:path';
@@ -34,7 +35,10 @@ export async function dropRoot(options: ReplicaOptions): Promise<ReplicaOptions>
   };
 }
 
-/** Fails in an ordinary user's namespace, which has one id, and for a root without capabilities. */
+/**
+ * Gives the data directory to `nobody`. This fails in an unprivileged user namespace, which has only one id, and for a
+ * root without capabilities.
+ */
 function handOver(dataDir: string): boolean {
   try {
     process.setgroups?.([]);

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { Clock } from '../../base/clock.ts';
 import { FaultPoints } from './fault-points.ts';
 
-describe('faults of a clock, by command', () => {
+describe('clock fault commands', () => {
   const made = () => {
     const time = { trueUs: 1_000_000 };
     const clock = new Clock(() => time.trueUs, 7);
@@ -17,7 +17,7 @@ describe('faults of a clock, by command', () => {
     return { time, clock, points, say, changes: () => changes };
   };
 
-  test('a jump is measured, and taken back', async () => {
+  test('measures a clock jump and reverts it', async () => {
     const { say, clock, changes } = made();
     expect(await say('CLOCK OFFSET 0.5')).toMatchObject({ movedUs: 500, errorUs: 500 });
     expect(changes(), 'timers are looked at again').toBe(1);
@@ -25,7 +25,7 @@ describe('faults of a clock, by command', () => {
     expect(clock.rate).toBe(1);
   });
 
-  test('a drift strays while it lasts; what it added stays', async () => {
+  test('a drift accumulates while it is active, and the accumulated error remains', async () => {
     const { say, time, clock } = made();
     await say('CLOCK RATE 2000');
     time.trueUs += 500_000;
@@ -41,7 +41,7 @@ describe('faults of a clock, by command', () => {
     expect(clock.errorUs()).toBe(0);
   });
 
-  test('a strobe goes forward and back until it is ended', async () => {
+  test('a strobe alternates forward and back until it is cleared', async () => {
     const { say, points, time, clock } = made();
     expect(await say('CLOCK STROBE 3 4')).toMatchObject({ movedUs: 3000 });
     await new Promise((resolve) => setTimeout(resolve, 50));
@@ -65,7 +65,7 @@ describe('faults of a clock, by command', () => {
     'CLEAR ALL',
     'CLEAR CLOCK NOW',
     '',
-  ])('"%s" is refused with the usage', async (words) => {
+  ])('rejects "%s" with the usage text', async (words) => {
     const { points } = made();
     expect(await points.answer(words.split(' '))).toMatchObject({
       type: 'error',

@@ -1,15 +1,15 @@
 /**
- * Faults inside a replica, for tests: `HERMES FAULT …`, open only with `--fault-points`. Each answers
- * with what was measured.
+ * Injects faults inside a replica for testing. `HERMES FAULT …` is available only with `--fault-points`, and each
+ * command returns its measured effect.
  *
- * | words | what they do |
+ * | arguments | effect |
  * | --- | --- |
- * | CLOCK OFFSET ms | the monotonic clock jumps; backward it stands still until it is caught up with |
- * | CLOCK RATE ppm | it runs so many millionths faster or slower than true time |
- * | CLOCK STROBE ms period | forward and back again, each period (ms) |
- * | CLOCK SKEW ms | the wall clock is off |
- * | DISK FULL, EIO WRITE or SYNC, SLOW ms, LOSE, TORN | see `faulty-disk.ts`; with NOW behind them the log writes something at once |
- * | CLEAR, CLEAR CLOCK, CLEAR DISK | ends them: jumps are taken back, what a rate has added stays |
+ * | CLOCK OFFSET ms | the monotonic clock jumps; after a negative offset it stalls until time catches up |
+ * | CLOCK RATE ppm | the clock runs faster or slower than true time by this many parts per million |
+ * | CLOCK STROBE ms period | the clock jumps forward and back once per period (ms) |
+ * | CLOCK SKEW ms | the wall clock is offset |
+ * | DISK FULL, EIO WRITE or SYNC, SLOW ms, LOSE, TORN | see `faulty-disk.ts`; a trailing NOW forces an immediate log write |
+ * | CLEAR, CLEAR CLOCK, CLEAR DISK | ends the faults; jumps are reverted, but accumulated drift remains |
  */
 import type { Reply } from '../../harness/wire/resp.ts';
 import { replyOf } from '../resp/resp-write.ts';
@@ -19,9 +19,9 @@ import { openLogFile } from './file-log.ts';
 
 export interface FaultPointsOptions {
   readonly clock: Clock;
-  /** The clock was changed: timers have to be set again. */
+  /** Called after the clock has changed, so that timers can be rescheduled. */
   readonly onClock: () => void;
-  /** Makes the log write and sync something. */
+  /** Forces the log to write and sync. */
   readonly probe: () => Promise<void>;
 }
 
@@ -35,16 +35,16 @@ export class FaultPoints {
   readonly disk = new FaultyDisk(openLogFile);
   readonly #options: FaultPointsOptions;
   #strobe: NodeJS.Timeout | undefined;
-  /** Sum of the jumps that are to be taken back, µs. */
+  /** The sum of the jumps to revert, in µs. */
   #jumpedUs = 0;
-  /** Error of the clock before it was disturbed, µs. */
+  /** The clock's error before the first fault, in µs. */
   #beforeUs: number | undefined;
 
   constructor(options: FaultPointsOptions) {
     this.#options = options;
   }
 
-  /** Answers the words behind `HERMES FAULT`. */
+  /** Executes the arguments of `HERMES FAULT`. */
   async answer(words: readonly string[]): Promise<Reply> {
     const [what = '', kind = '', ...rest] = words.map((word) => word.toLowerCase());
     const done =
@@ -60,7 +60,7 @@ export class FaultPoints {
       : replyOf(JSON.stringify(done));
   }
 
-  /** Stops its timer. */
+  /** Stops the strobe timer. */
   close(): void {
     clearInterval(this.#strobe);
   }
@@ -112,7 +112,7 @@ export class FaultPoints {
     const fault = diskFaultOf(kind, now ? words.slice(0, -1) : words);
     if (fault === undefined) return undefined;
     this.disk.begin(fault);
-    // After the answer, since the write may end the process.
+    // Write after the reply has been sent, because the write may terminate the process.
     if (now) setTimeout(() => void this.#options.probe(), ANSWER_MS);
     return { ...this.disk.counters };
   }
@@ -139,12 +139,12 @@ export class FaultPoints {
     return { ...this.#measured(beforeUs), ...strayed };
   }
 
-  /** Ends the fault of the disk. If nothing was written meanwhile, the log first writes something. */
+  /** Clears the disk fault. If no write has hit it yet, one is forced first. */
   async #clearDisk(): Promise<object> {
     const { fault, counters } = this.disk;
     const felt = counters.writesFailed + counters.syncsFailed + counters.syncsDelayed > 0;
     if (fault !== undefined && !felt) await this.#options.probe();
-    // A failed disk ends the process, so this answer is never sent.
+    // A failed disk terminates the process, so this reply is never sent.
     if (this.disk.failed) await new Promise(() => {});
     const said = { ...this.disk.counters };
     this.disk.end();

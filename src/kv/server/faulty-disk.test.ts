@@ -18,7 +18,7 @@ afterEach(async () => {
 
 const lives: Life[] = [];
 
-/** One life of a replica's storage: what it reported, and how it ended. */
+/** One incarnation of a replica's storage, which records its notifications and how it terminated. */
 class Life {
   readonly disk: FaultyDisk;
   durable = 0;
@@ -65,7 +65,7 @@ class Life {
     return this.crashed || this.failure !== undefined;
   }
 
-  /** Until everything appended is durable, or the life is over. */
+  /** Waits until all appended records are durable or the incarnation has terminated. */
   async settled(): Promise<void> {
     while (!this.over && this.durable < this.storage.lastLsn) {
       this.storage.flush();
@@ -73,14 +73,14 @@ class Life {
     }
   }
 
-  /** Closes what a dead process would have left to the kernel. */
+  /** Closes the files that the kernel would close for a dead process. */
   async end(): Promise<void> {
     await this.settled();
     if (!this.over) return this.storage.close();
     await this.closeFiles();
   }
 
-  /** Those that are closed already are no matter. */
+  /** Files that are already closed are ignored. */
   async closeFiles(): Promise<void> {
     await Promise.all(this.#files.splice(0).map((file) => file.close().catch(() => {})));
   }
@@ -90,18 +90,18 @@ class Life {
   }
 }
 
-/** Appends, and waits until it is durable or the end. */
+/** Appends records and waits until they are durable or the incarnation has terminated. */
 async function write(life: Life, ...records: string[]): Promise<void> {
   for (const record of records) life.storage.append(Buffer.from(record));
   await life.settled();
 }
 
-describe('a disk that fails', () => {
+describe('a faulty disk', () => {
   test.each<[DiskFault, string, keyof FaultyDisk['counters']]>([
     [{ kind: 'full' }, 'ENOSPC', 'writesFailed'],
     [{ kind: 'eio', on: 'write' }, 'EIO', 'writesFailed'],
     [{ kind: 'eio', on: 'sync' }, 'EIO', 'syncsFailed'],
-  ])('%o ends the process, and says so', async (fault, code, counter) => {
+  ])('%o terminates the process with an error message', async (fault, code, counter) => {
     const life = await new Life().begin();
     await write(life, 'first');
     life.disk.begin(fault);
@@ -115,7 +115,7 @@ describe('a disk that fails', () => {
     expect(life.durable, 'it is never tried again').toBe(1);
   });
 
-  test('that is slow delays the fsync and nothing else', async () => {
+  test('only delays the fsync when it is slow', async () => {
     const life = await new Life().begin();
     life.disk.begin({ kind: 'slow', ms: 30 });
     await write(life, 'first');
@@ -125,7 +125,7 @@ describe('a disk that fails', () => {
     await life.storage.close();
   });
 
-  test('that loses what was not synced keeps what was', async () => {
+  test('keeps synced records when it loses unsynced ones', async () => {
     const life = await new Life().begin();
     await write(life, 'first');
     const before = await readFile(join(dir, LOG));
@@ -136,7 +136,7 @@ describe('a disk that fails', () => {
     expect((await new Life().begin()).records).toEqual(['first']);
   });
 
-  test('that tears the last group leaves half of it, which the next start cuts', async () => {
+  test('leaves half of a torn group, which the next start truncates', async () => {
     const life = await new Life().begin();
     await write(life, 'first');
     const before = (await readFile(join(dir, LOG))).length;
@@ -147,7 +147,7 @@ describe('a disk that fails', () => {
     expect((await new Life().begin()).records).toEqual(['first']);
   });
 
-  test('a probe meets the fault although nothing was to be written; it leaves no record', async () => {
+  test('a probe triggers the fault when the log is idle, and leaves no record', async () => {
     const life = await new Life().begin();
     await life.storage.probe();
     await write(life, 'first');
@@ -171,12 +171,14 @@ const FAULTS: readonly DiskFault[] = [
   { kind: 'torn' },
 ];
 
-/** By position: the records that the log stands for there. */
+/** The reference model: the records that the log represents at each position. */
 type Twin = ReadonlyMap<number, readonly string[]>;
 
 const EMPTY: Twin = new Map([[0, []]]);
 
-/** One life: appends, checkpoints, a fault somewhere. Returns what the next one may find. */
+/**
+ * Runs one incarnation with random appends, checkpoints and a fault. Returns the states that the next one may recover.
+ */
 async function live(chance: Random, allowed: Twin, name: string): Promise<Twin> {
   const life = await new Life().begin();
   let records: readonly string[] = life.records;
@@ -198,15 +200,15 @@ async function live(chance: Random, allowed: Twin, name: string): Promise<Twin> 
     if (chance.chance(2, 3)) await life.settled();
     else life.storage.flush();
   }
-  // Two lives never write at one time.
+  // Two incarnations never write at the same time.
   await life.end();
   expect(at.has(life.durable), `${name}: a position that was handed out`).toBe(true);
   return new Map([...at].filter(([lsn]) => lsn >= life.durable));
 }
 
-describe('the log under random faults of the disk', () => {
+describe('the log under random disk faults', () => {
   test.each(Array.from({ length: 8 }, (_, i) => i))(
-    'recovers what it stood for at some position, none before the last that was durable (%i)',
+    'recovers its state at some position no earlier than the last durable one (%i)',
     async (part) => {
       for (let seed = part; seed < 96; seed += 8) {
         const chance = random(`disk ${seed}`);

@@ -1,16 +1,16 @@
 /**
- * A disk that fails on request, between the log of a replica and the file system.
+ * A fault injection layer between a replica's log and the file system.
  *
- * | fault | what it does |
+ * | fault | effect |
  * | --- | --- |
  * | full | writes and new files fail with ENOSPC |
- * | eio | writes, or fsyncs, fail with EIO |
- * | slow | each fsync begins late |
- * | lose | what is written stays in memory; the process dies before it is synced |
- * | torn | half of what is written comes to the disk; the process dies |
+ * | eio | writes or fsyncs fail with EIO |
+ * | slow | each fsync is delayed |
+ * | lose | writes stay in memory, and the process dies before they are synced |
+ * | torn | half of a write reaches the disk, and the process dies |
  *
- * The last two are what a machine does that crashes: of what was written and not synced it keeps
- * nothing, or a part. What was synced stays in every case.
+ * The last two simulate a machine crash, which keeps none or only part of the unsynced data. Synced data always
+ * survives.
  */
 import type { LogFile, OpenFile } from './file-log.ts';
 
@@ -21,7 +21,7 @@ export type DiskFault =
   | { readonly kind: 'lose' }
   | { readonly kind: 'torn' };
 
-/** Counts of what the disk did since its fault began. */
+/** Counts the effects of the current fault. */
 export interface DiskCounters {
   writesFailed: number;
   syncsFailed: number;
@@ -29,7 +29,7 @@ export interface DiskCounters {
   delayedMs: number;
 }
 
-/** 128 + SIGKILL. */
+/** The exit code for death by SIGKILL (128 + 9). */
 const KILLED = 137;
 
 export class FaultyDisk {
@@ -38,7 +38,7 @@ export class FaultyDisk {
   #fault: DiskFault | undefined;
   #counters = noCounters();
 
-  /** @param crash ends the process at once; what it returns never resolves */
+  /** @param crash Terminates the process immediately. Its promise never resolves. */
   constructor(openFile: OpenFile, crash: () => Promise<never> = killSelf) {
     this.#openFile = openFile;
     this.#crash = crash;
@@ -52,7 +52,7 @@ export class FaultyDisk {
     return this.#counters;
   }
 
-  /** A write or an fsync failed: the log cannot go on. */
+  /** Whether a write or an fsync has failed, after which the log cannot continue. */
   get failed(): boolean {
     return this.#counters.writesFailed + this.#counters.syncsFailed > 0;
   }
@@ -73,7 +73,7 @@ export class FaultyDisk {
     return this.#wrap(path, await this.#openFile(path, truncate));
   };
 
-  /** Throws the error with which a write fails now, if it does. */
+  /** Throws the injected write error, if one is active. */
   beforeWrite(path: string): void {
     const fault = this.#fault;
     if (fault?.kind === 'full') this.#fail('ENOSPC', 'no space left on device, write', path);
@@ -94,7 +94,7 @@ export class FaultyDisk {
         const late = held;
         held = [];
         for (const { bytes, at } of late) {
-          // In the order in which they were written.
+          // Buffered writes are applied in their original order.
           await file.write(bytes, at);
         }
         await file.sync();
@@ -133,7 +133,7 @@ function noCounters(): DiskCounters {
   return { writesFailed: 0, syncsFailed: 0, syncsDelayed: 0, delayedMs: 0 };
 }
 
-/** The first process of a container cannot kill itself by a signal: it goes on to the next line and exits. */
+/** PID 1 in a container cannot kill itself with a signal, so it falls through to `process.exit`. */
 async function killSelf(): Promise<never> {
   process.kill(process.pid, 'SIGKILL');
   return process.exit(KILLED);

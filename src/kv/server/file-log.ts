@@ -1,6 +1,6 @@
 /**
- * A log in a folder. Groups of records are appended to one file, and each is synced. A group that replaces everything
- * before it goes into a new file, which is written, synced and renamed.
+ * A log in a directory. Groups of records are appended to one file, and each group is synced. A group that replaces the
+ * log is written to a new file, which is synced and then renamed.
  */
 import { fdatasync, fsync } from 'node:fs';
 import { type FileHandle, open, readFile, rename, rm } from 'node:fs/promises';
@@ -10,11 +10,11 @@ import { UserError } from '../../base/user-error.ts';
 import { groupOf, type LogContent, readLog } from './log-file.ts';
 import type { LogGroup, LogRecords, ReplicaLog } from './replica-log.ts';
 
-/** fsync by the file's descriptor, since the file handles of Yarn's Plug'n'Play have no sync. */
+/** These sync by file descriptor, because the file handles of Yarn Plug'n'Play have no `sync` method. */
 const sync = promisify(fsync);
 const datasync = promisify(fdatasync);
 
-/** What a log needs from a file. Faults of the disk are put in here. */
+/** The file operations that a log needs. Disk faults are injected at this interface. */
 export interface LogFile {
   write(bytes: Buffer, at: number): Promise<void>;
   sync(): Promise<void>;
@@ -23,7 +23,7 @@ export interface LogFile {
 
 export type OpenFile = (path: string, truncate: boolean) => Promise<LogFile>;
 
-/** Name of the log in the data folder. */
+/** The name of the log file in the data directory. */
 export const LOG = 'log';
 const FRESH = 'log.new';
 
@@ -38,7 +38,10 @@ export class FileLog implements ReplicaLog {
     this.#openFile = openFile;
   }
 
-  /** Cuts off an incomplete last group. Throws a `UserError` with file and offset for any other damage. */
+  /**
+   * Reads the log and truncates an incomplete last group. Throws a `UserError` with the file and offset for any other
+   * corruption.
+   */
   async read(): Promise<LogRecords> {
     const path = join(this.#dir, LOG);
     await rm(join(this.#dir, FRESH), { force: true });
@@ -86,13 +89,13 @@ async function readLogFile(path: string): Promise<{ content: LogContent; bytes: 
   const content = readLog(bytes);
   if (content.damage !== undefined)
     throw new UserError(
-      `${path} is damaged at offset ${content.damage.offset}: ${content.damage.what}`,
-      'It is not used, since what it promised cannot be kept. Move the folder away: the replica then starts as a new incarnation.',
+      `${path} is corrupt at offset ${content.damage.offset}: ${content.damage.what}`,
+      'The replica cannot keep its promises with this log. Move the data directory away to start it as a new incarnation.',
     );
   return { content, bytes: bytes.length };
 }
 
-/** Opens a file, changes it, and returns once that is on disk. */
+/** Opens a file, applies a change and syncs it. */
 export async function changeFile(
   path: string,
   flags: string,
@@ -107,12 +110,12 @@ export async function changeFile(
   }
 }
 
-/** Only then is the name of a new file on disk. */
+/** Syncs a directory, which makes the names of new files durable. */
 export function syncFolder(dir: string): Promise<void> {
   return changeFile(dir, 'r');
 }
 
-/** Opens a file of the file system. */
+/** Opens a log file on the real file system. */
 export async function openLogFile(path: string, truncate: boolean): Promise<LogFile> {
   const handle = await openForWriting(path, truncate);
   return {

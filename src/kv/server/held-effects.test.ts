@@ -2,7 +2,7 @@ import { utf8Text } from '../../base/encodings.ts';
 import { expect, test } from 'vitest';
 import { HeldEffects } from './held-effects.ts';
 
-test('frames of one link keep their order, other links and replies do not wait for them', () => {
+test('keeps the order of frames on one link without blocking other links or replies', () => {
   const held = new HeldEffects();
   const out: string[] = [];
   const release = (durable: number): string[] => {

@@ -1,6 +1,6 @@
 /**
- * Effects that wait for the disk: messages and replies whose `after` lies beyond what is durable. Messages on one link
- * keep their order; effects that need not wait overtake them.
+ * Messages and replies that are deferred until their `after` position is durable. Messages on one link keep their
+ * order, but effects that need not wait overtake them.
  */
 import type { NodeId, Result } from '../../base/operation.ts';
 import { within } from '../../base/within.ts';
@@ -26,7 +26,7 @@ export class HeldEffects {
     return size;
   }
 
-  /** Holds a frame for a peer. */
+  /** Defers a frame for a peer. */
   holdFrame(to: NodeId, after: number, frame: Uint8Array): void {
     within(this.#frames, to, (): HeldFrame[] => []).push({ after, frame });
   }
@@ -35,7 +35,7 @@ export class HeldEffects {
     this.#replies.push({ after, id, result });
   }
 
-  /** Sends what may leave now that everything up to `durable` is on disk. */
+  /** Sends the effects whose positions are at or below `durable`. */
   release(
     durable: number,
     send: (to: NodeId, frame: Uint8Array) => void,
@@ -53,7 +53,7 @@ export class HeldEffects {
     for (const held of ready) reply(held.id, held.result);
   }
 
-  /** For closed links: frames that wait for the disk are not sent any more. */
+  /** Discards all deferred frames after the links have been closed. */
   dropFrames(): void {
     this.#frames.clear();
   }

@@ -1,4 +1,4 @@
-/** Options of the host: its identity, its addresses, and the configuration of its machine. */
+/** The options of a host: its identity, its addresses and the configuration of its state machine. */
 import type { NodeId, NodeRef } from '../../base/operation.ts';
 import type { ByteMachine, Config } from '../protocols/machine.ts';
 import type { Protocol } from '../protocols/protocol.ts';
@@ -11,34 +11,34 @@ export interface HostOptions {
   readonly self: NodeRef;
   readonly cluster: string;
   readonly secret: Buffer;
-  /** Address for clients. */
+  /** The TCP address for clients. */
   readonly listen: HostPort | undefined;
   readonly socket: string | undefined;
-  /** The unix socket, if it is bound already. */
+  /** The unix socket listener, if it is already bound. */
   readonly listener?: EarlyListener | undefined;
   readonly peerListen: HostPort | undefined;
   readonly peers: ReadonlyMap<NodeId, HostPort>;
-  /** The first nodes of the cluster; absent: this one and its peers. */
+  /** The initial members of the cluster. The default is this node and its peers. */
   readonly acceptors?: readonly NodeId[];
   readonly dataDir: string;
-  /** Where its records are kept; absent: in a file of the data folder. */
+  /** The storage for log records. The default is a file in the data directory. */
   readonly records?: ReplicaLog | undefined;
   readonly timeScale: number;
   readonly opTimeoutMs: number;
   readonly bugs: ReadonlySet<string>;
   readonly options: Config['options'];
-  /** Mode, by name; absent: the protocol's first. */
+  /** The name of the mode. The default is the protocol's first. */
   readonly mode?: string | undefined;
-  /** A state machine that carries out committed commands, instead of keys and values. */
+  /** A custom state machine that applies committed commands instead of the key-value store. */
   readonly machine?: ByteMachine | undefined;
   readonly seed: number;
   readonly log: Log;
-  /** File for a trace from the start on; absent: none is written at first. */
+  /** The file to trace to from startup. Without it, tracing starts out disabled. */
   readonly tracePath?: string | undefined;
   /** The trace's path as reported to clients, if the replica opens it by another one. */
   readonly traceName?: string;
-  /** `HERMES FAULT …` may disturb clock and disk. Default: it may not. */
+  /** Whether `HERMES FAULT …` may inject clock and disk faults. The default is false. */
   readonly faultPoints?: boolean;
-  /** The host cannot go on: the disk failed. */
+  /** Called when the host cannot continue because its disk has failed. */
   readonly onFatal: (error: Error) => void;
 }

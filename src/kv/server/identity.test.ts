@@ -15,7 +15,7 @@ const WALL = 1_700_000_000_000;
 const N1 = { id: 0, cluster: 'c', protocol: 'hermes' };
 
 describe('incarnations', () => {
-  test('begin with 1 and grow from then on', async () => {
+  test('start at 1 and increase with every boot', async () => {
     expect(await nextIncarnation(dir, N1, true, WALL)).toBe(1);
     await storeIncarnation(dir, N1, 1);
     expect(await nextIncarnation(dir, N1, false, WALL)).toBe(WALL);
@@ -23,7 +23,7 @@ describe('incarnations', () => {
     expect(await readFile(join(dir, 'incarnation'), 'utf8')).toBe(`${WALL + 1} n1 c hermes/1\n`);
   });
 
-  test('of a first boot that never finished: it is begun again, with or without --bootstrap', async () => {
+  test('repeat an unfinished first boot, with or without --bootstrap', async () => {
     expect(await nextIncarnation(dir, N1, true, WALL)).toBe(1);
     await writeFile(join(dir, 'log'), '');
     expect(await nextIncarnation(dir, N1, true, WALL)).toBe(1);
@@ -32,11 +32,11 @@ describe('incarnations', () => {
     expect(await nextIncarnation(dir, N1, false, WALL)).toBe(WALL);
   });
 
-  test('of a replica that lost its disk come from the wall clock', async () => {
+  test('are derived from the wall clock after a disk loss', async () => {
     expect(await nextIncarnation(dir, N1, false, WALL)).toBe(WALL);
   });
 
-  test('--bootstrap wants an empty folder', async () => {
+  test('--bootstrap requires an empty directory', async () => {
     await storeIncarnation(dir, N1, 1);
     await expect(nextIncarnation(dir, N1, true, WALL)).rejects.toThrow(/not empty \(incarnation\)/);
     await rm(join(dir, 'incarnation'));
@@ -44,28 +44,28 @@ describe('incarnations', () => {
     await expect(nextIncarnation(dir, N1, true, WALL)).rejects.toThrow(UserError);
   });
 
-  test('the folder of another cluster is refused, with and without --bootstrap', async () => {
+  test('rejects the directory of another cluster, with or without --bootstrap', async () => {
     await storeIncarnation(dir, { ...N1, cluster: 'before' }, 4);
     const message = /belongs to the cluster "before", not to "c"/;
     await expect(nextIncarnation(dir, N1, false, WALL)).rejects.toThrow(message);
     await expect(nextIncarnation(dir, N1, true, WALL)).rejects.toThrow(message);
   });
 
-  test('a folder that names no protocol is one of Hermes', async () => {
+  test('treats a directory without a protocol name as a Hermes directory', async () => {
     await writeFile(join(dir, 'incarnation'), '4 n1 c\n');
     const other = nextIncarnation(dir, { ...N1, protocol: 'abd' }, false, WALL);
     await expect(other).rejects.toThrow(/holds the data of a replica that runs hermes, not abd/);
     expect(await nextIncarnation(dir, N1, false, WALL)).toBe(WALL);
   });
 
-  test('the folder of another protocol, or of a newer format, is refused', async () => {
+  test('rejects the directory of another protocol or a newer format', async () => {
     await storeIncarnation(dir, { ...N1, protocol: 'abd' }, 4);
     await expect(nextIncarnation(dir, N1, false, WALL)).rejects.toThrow(/runs abd, not hermes/);
     await writeFile(join(dir, 'incarnation'), '4 n1 c hermes/2\n');
     await expect(nextIncarnation(dir, N1, false, WALL)).rejects.toThrow(/newer version/);
   });
 
-  test('the folder of another replica, or a damaged file, is refused', async () => {
+  test('rejects the directory of another replica, or a corrupt identity file', async () => {
     await storeIncarnation(dir, { ...N1, id: 1 }, 4);
     await expect(nextIncarnation(dir, N1, false, WALL)).rejects.toThrow(
       /data folder of n2, not of n1/,
@@ -77,8 +77,8 @@ describe('incarnations', () => {
   });
 });
 
-describe('the lock', () => {
-  test('of a process that is gone is taken over, also when its pid was given out again', async () => {
+describe('the directory lock', () => {
+  test('is taken over from a dead process, even if its pid has been reused', async () => {
     for (const stale of ['999999999 1\n', `${process.ppid} 1\n`, `${process.pid} 1\n`, '', 'x']) {
       await writeFile(join(dir, 'lock'), stale);
       await (
@@ -87,7 +87,7 @@ describe('the lock', () => {
     }
   });
 
-  test('of a living process is respected', async () => {
+  test('is respected while its process is alive', async () => {
     const stat = await readFile(`/proc/${process.ppid}/stat`, 'utf8').catch(() => undefined);
     const start = stat?.slice(stat.lastIndexOf(')') + 2).split(' ')[19] ?? 'unknown';
     await writeFile(join(dir, 'lock'), `${process.ppid} ${start}\n`);
@@ -95,7 +95,7 @@ describe('the lock', () => {
   });
 });
 
-test('a folder that cannot be made is one sentence', async () => {
+test('reports a directory that cannot be created in one sentence', async () => {
   await writeFile(join(dir, 'file'), '');
   await expect(makeDataFolder(join(dir, 'file', 'n1'))).rejects.toThrow(
     /cannot write to the data folder/,

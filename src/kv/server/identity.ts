@@ -1,12 +1,12 @@
 /**
- * Who a replica is: `(id, incarnation)`. `DATA/incarnation` is on disk before the first message
- * leaves. A first boot (`--bootstrap`, on an empty folder) is incarnation 1; each later one is higher
- * than all before it, and an empty folder without `--bootstrap` starts from the wall clock, so that a
- * replica that lost its disk is never taken for its former self.
+ * A replica's identity is `(id, incarnation)`. `DATA/incarnation` is durable before the first message is sent. A first
+ * boot (`--bootstrap` on an empty directory) is incarnation 1, and every later boot has a higher number. An empty
+ * directory without `--bootstrap` takes its number from the wall clock, so a replica that lost its disk is never
+ * mistaken for its earlier incarnation.
  *
- * A first boot is not over before its first record is on disk: until then the file says incarnation 0.
- * A replica that died in between has said nothing to anybody, and whatever starts it next begins the
- * first boot again; so it never comes back as one that forgot what it promised.
+ * A first boot is complete only when its first record is durable; until then the file says incarnation 0. A replica
+ * that crashed in between has sent no messages, so the next start repeats the first boot instead of treating it as a
+ * lost disk.
  */
 import { existsSync } from 'node:fs';
 import { link, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
@@ -20,45 +20,45 @@ import { LOG, changeFile, syncFolder } from './file-log.ts';
 const FILE = 'incarnation';
 const LOCK = 'lock';
 
-/** Makes the data folder. Throws a `UserError` where that cannot be. */
+/** Creates the data directory. Throws a `UserError` if it cannot be created or is not writable. */
 export async function makeDataFolder(dir: string): Promise<void> {
   try {
-    // `makeFolder` resolves the path, and a replica that has dropped root may not enter its ancestors.
+    // Creating a directory resolves its path, and a replica that has dropped root may not have access to its ancestors.
     if (!existsSync(dir)) makeFolder(dir, 0o700);
     const probe = join(dir, `.probe-${process.pid}`);
     await writeFile(probe, '');
     await rm(probe);
   } catch (error) {
     throw new UserError(
-      `cannot write to the data folder ${dir}: ${(error as Error).message}`,
-      'Give another one with --data, or mend its rights.',
+      `cannot write to the data directory ${dir}: ${(error as Error).message}`,
+      'Choose another directory with --data, or fix its permissions.',
     );
   }
 }
 
-/** The replica to which the folder belongs. */
+/** The replica that owns a data directory. */
 export interface Owner {
   readonly id: NodeId;
-  /** Name of its cluster: printable, without blanks. */
+  /** The name of its cluster, in printable characters without spaces. */
   readonly cluster: string;
-  /** Name of the protocol whose records its log holds. */
+  /** The name of the protocol that wrote its log. */
   readonly protocol: string;
 }
 
-/** Format of the files in the folder. It is raised when an older version could no longer read them. */
+/** The format version of the data directory. It is incremented when older versions could no longer read the files. */
 const FORMAT = 1;
-/** Defaults for folders of early versions, which do not name them. */
+/** The defaults for directories written by early versions, which did not record these fields. */
 const UNSAID = { protocol: 'hermes', format: 1 };
 
-/** Incarnation of a first boot; and what the file says until the first record is on disk. */
+/** The incarnation of a first boot. Until its first record is durable, the file holds `UNFINISHED` instead. */
 export const FIRST_INCARNATION = 1;
 const UNFINISHED = 0;
 
 /**
- * The incarnation of this boot; it is on disk when the promise resolves. For a first boot the file says only that it
- * has begun, until `storeIncarnation` is called. Throws a `UserError` if the folder belongs to another replica, to
- * another cluster (its log would tell the new one of views of the old one), or to another protocol. `wallMs`: the wall
- * clock in ms, for boots after the first.
+ * Returns the incarnation for this boot after making it durable. For a first boot, the file records only that it has
+ * begun, until `storeIncarnation` is called. Throws a `UserError` if the directory belongs to another replica, protocol
+ * or cluster (whose log would leak the old cluster's views into the new one). `wallMs` is the wall clock time, which
+ * later boots use.
  */
 export async function nextIncarnation(
   dir: string,
@@ -72,8 +72,8 @@ export async function nextIncarnation(
     const files = (await readdir(dir)).filter((name) => name !== LOCK && !name.startsWith('.'));
     if (stored !== undefined || files.length > 0)
       throw new UserError(
-        `--bootstrap is for the first start only, and ${dir} is not empty (${files.join(', ')})`,
-        'Leave --bootstrap out to start again as a new incarnation, or give an empty folder.',
+        `--bootstrap is only for the first start, but ${dir} is not empty (${files.join(', ')})`,
+        'Omit --bootstrap to restart as a new incarnation, or use an empty directory.',
       );
     await storeIncarnation(dir, who, UNFINISHED);
     return FIRST_INCARNATION;
@@ -81,7 +81,7 @@ export async function nextIncarnation(
   return storeIncarnation(dir, who, Math.max((stored ?? 0) + 1, Math.floor(wallMs)));
 }
 
-/** Stores an incarnation: new file, fsync, rename, fsync of the folder. Returns it. */
+/** Stores an incarnation atomically (write, fsync, rename, fsync the directory) and returns it. */
 export async function storeIncarnation(
   dir: string,
   who: Owner,
@@ -96,8 +96,8 @@ export async function storeIncarnation(
 }
 
 /**
- * Undoes a first boot that failed before a message was sent (a port was taken), so that the same command works once the
- * cause is removed.
+ * Undoes a first boot that failed before sending any message, for example because a port was in use, so that the same
+ * command can be retried.
  */
 export async function forgetFirstBoot(dir: string): Promise<void> {
   await rm(join(dir, FILE), { force: true });
@@ -115,18 +115,18 @@ async function readIncarnation(dir: string, who: Owner): Promise<number | undefi
     /^(\d{1,15}) (n\d+) ([!-~]+)(?: ([a-z][a-z0-9-]*)\/(\d{1,9}))?\n$/.exec(text) ?? [];
   if (number === undefined)
     throw new UserError(
-      `${path} does not hold an incarnation`,
-      'Move the folder away: the replica then starts as a new incarnation.',
+      `${path} does not contain a valid incarnation`,
+      'Move the data directory away to start the replica as a new incarnation.',
     );
   if (name !== nodeName(who.id))
     throw new UserError(
-      `${dir} is the data folder of ${name}, not of ${nodeName(who.id)}`,
-      'Each replica needs a folder of its own.',
+      `${dir} is the data directory of ${name}, not of ${nodeName(who.id)}`,
+      'Each replica needs its own data directory.',
     );
   if (cluster !== who.cluster)
     throw new UserError(
       `${dir} belongs to the cluster "${cluster}", not to "${who.cluster}"`,
-      'Give the name of its cluster with --cluster. To begin a new cluster, give every replica an empty folder and --bootstrap.',
+      'Pass the name of that cluster with --cluster. To start a new cluster, give every replica an empty directory and --bootstrap.',
     );
   if (Number(format) > FORMAT)
     throw new UserError(
@@ -136,14 +136,14 @@ async function readIncarnation(dir: string, who: Owner): Promise<number | undefi
   if (protocol !== who.protocol)
     throw new UserError(
       `${dir} holds the data of a replica that runs ${protocol}, not ${who.protocol}`,
-      `Start it with --protocol ${protocol}, or give the new one an empty folder.`,
+      `Start it with --protocol ${protocol}, or use an empty directory.`,
     );
   return Number(number);
 }
 
 /**
- * Locks the folder for this process: two replicas on one folder would be two nodes of the same name. The lock of a
- * process that is gone (after SIGKILL) is taken over. Returns a function that unlocks.
+ * Locks the directory for this process, because two replicas that share one would have the same identity. A lock left
+ * by a dead process is taken over. Returns a function that releases the lock.
  */
 export async function lockFolder(dir: string): Promise<() => Promise<void>> {
   const path = join(dir, LOCK);
@@ -171,7 +171,7 @@ async function tryLink(from: string, to: string): Promise<boolean> {
   }
 }
 
-/** Moves a stale lock away; throws if its owner lives. */
+/** Removes a stale lock. Throws if its owner is still running. */
 async function takeOver(dir: string, path: string): Promise<void> {
   const text = await readFile(path, 'utf8').catch(() => '');
   const [number, start] = text.trim().split(' ');
@@ -181,7 +181,7 @@ async function takeOver(dir: string, path: string): Promise<void> {
   const aside = join(dir, `.stale-${process.pid}`);
   await rename(path, aside).catch(() => undefined);
   const moved = await readFile(aside, 'utf8').catch(() => text);
-  // Another process has locked the folder meanwhile: put its lock back.
+  // Another process has locked the directory in the meantime, so restore its lock.
   if (moved !== text) await tryLink(aside, path);
   await rm(aside, { force: true });
 }
@@ -196,7 +196,7 @@ async function lives(pid: number, start: string | undefined): Promise<boolean> {
   return now === undefined || start === undefined || start === 'unknown' || now === start;
 }
 
-/** When a process started, in the kernel's ticks: tells it from a later one with the same pid. */
+/** Returns a process's start time in kernel ticks, which distinguishes it from a later process with the same pid. */
 async function startOf(pid: number): Promise<string | undefined> {
   const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => undefined);
   return stat?.slice(stat.lastIndexOf(')') + 2).split(' ')[19];
@@ -204,7 +204,7 @@ async function startOf(pid: number): Promise<string | undefined> {
 
 function inUse(dir: string, by: string): UserError {
   return new UserError(
-    `the data folder ${dir} is in use by ${by}`,
-    'Stop that replica first, or give this one a folder of its own with --data.',
+    `the data directory ${dir} is in use by ${by}`,
+    'Stop that replica first, or choose another directory with --data.',
   );
 }

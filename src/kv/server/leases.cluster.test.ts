@@ -1,6 +1,6 @@
 /**
- * Leases of real processes: a replica that stood still for longer than its lease must not answer from
- * the past, and whatever was under way in it ends with one answer.
+ * Tests leases with real processes. A replica that was paused for longer than its lease must not serve stale reads, and
+ * each of its in-flight requests must get exactly one response.
  */
 import { expect, test } from 'vitest';
 import { Pipe } from './pipe.case.ts';
@@ -15,8 +15,8 @@ import {
 } from './replicas.case.ts';
 
 /**
- * What a client hears that asked n3 while it stood still, after another value was written. The links of n3 are silent
- * until it has answered, so that only its clock can tell it: news of the others would be read before the request.
+ * Returns the response to a read that was sent to the paused n3 after a newer write. Its links are blocked until it
+ * responds, so that only its clock can reveal the expired lease; otherwise it would read its peers' messages first.
  */
 async function readAfterPause(flags: readonly string[]): Promise<string> {
   await using toFirst = await Pipe.open();
@@ -46,25 +46,26 @@ async function readAfterPause(flags: readonly string[]): Promise<string> {
   return answer;
 }
 
-test('a replica that wakes after its lease ran out refuses what was asked meanwhile', async () => {
+test('a replica that resumes after its lease has expired rejects the requests sent during the pause', async () => {
   expect(await readAfterPause([])).toMatch(/^-(NOTSERVING|NOTMEMBER) /);
 }, 60_000);
 
-// It is right by chance if it was stopped in the middle of a turn, whose end then reads the clock.
-test('where time is cached, it answers from the past (planted bug M34)', async () => {
+// The read is correct by luck if the process was paused in the middle of a turn, because the end of the turn reads the
+// clock.
+test('serves a stale read when the time is cached (bug M34)', async () => {
   const answers: string[] = [];
   while (answers.length < 5 && !answers.includes('old'))
     answers.push(await readAfterPause(['--bug', 'cached-clock']));
   expect(answers).toContain('old');
 }, 120_000);
 
-test('an update that is under way while its replica is removed has one answer, and one fate', async () => {
+test('an update that is in flight while its replica is removed gets one response and takes effect once', async () => {
   await using trio = await startReplicas(3);
   const [n1, n2, n3] = trio.nodes as [TestReplica, TestReplica, TestReplica];
   await using client = await Connection.open(n3.port);
   await using other = await Connection.open(n1.port);
   expect(await other.say('SET n 1')).toBe('OK');
-  // n2 does not acknowledge, so that it stays under way until n3 stands still as well.
+  // n2 does not acknowledge, so the update stays in flight until n3 is paused as well.
   n2.kill('SIGSTOP');
   const replies: string[] = [];
   const asked = client.say('INCR n').then((reply) => replies.push(reply));
@@ -80,7 +81,8 @@ test('an update that is under way while its replica is removed has one answer, a
   await asked;
   await serving(n3);
   expect(await client.say('PING')).toBe('PONG');
-  // Done, if the acknowledgement of n2 was there when it woke. n1 had its INV: it took effect, once.
+  // It succeeds if n2's acknowledgement arrived before n3 resumed. Either way n1 received its INV, so it took effect
+  // once.
   expect(replies).toEqual([expect.stringMatching(/^(-UNKNOWN |:2$)/)]);
   expect(seen).toBe(':3');
   expect(await client.say('GET n')).toBe('3');

@@ -1,7 +1,6 @@
 /**
- * A small protocol for tests of the host: each node keeps the sets that it was asked for in its log,
- * answers them when they are on disk, and tells its peers (after the disk, or at once). It replicates
- * nothing; it uses everything that a machine may ask of its host.
+ * A small protocol for testing the host. Each node logs the SETs that it receives, responds when they are durable, and
+ * notifies its peers either after the sync or immediately. It replicates nothing, but exercises every effect.
  */
 import { BARE } from '../protocols/bare.case.ts';
 import type { Reader } from '../../base/bytes.ts';
@@ -39,7 +38,7 @@ const WORDS: readonly string[] = [
 
 type Out = Effects<Note, Note>;
 
-/** The states of all ledgers made in this process, in the order of their boots. */
+/** The states of all ledgers created in this process, in boot order. */
 export const ledgers: LedgerState[] = [];
 
 const machine: Machine<LedgerState, Note, Note, LedgerCommand, null> = {
@@ -106,7 +105,7 @@ function request(s: LedgerState, id: number, command: Command, out: Out): void {
     out.reply(id, { type: 'value', value: s.values.get(command.key) ?? null }, 0);
     return;
   }
-  if (command.f !== 'set') return; // never answered: for clients that leave
+  if (command.f !== 'set') return; // Other commands never complete, for tests of client disconnection.
   const note = { text: `${command.key}=${Buffer.from(command.value).toString()}` };
   s.values.set(command.key, command.value);
   out.append(note);

@@ -1,4 +1,4 @@
-/** Listens on ports and sockets, with errors that tell a user what to do. */
+/** Listens on ports and unix sockets, and turns failures into actionable errors. */
 import { chmod, rm } from 'node:fs/promises';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { UserError } from '../../base/user-error.ts';
@@ -8,38 +8,38 @@ export interface HostPort {
   readonly port: number;
 }
 
-/** Longest path of a unix socket, in bytes, that every kernel accepts. */
+/** The longest unix socket path, in bytes, that every kernel accepts. */
 const MAX_SOCKET_PATH_BYTES = 100;
 
-/** True for addresses that only this machine reaches. */
+/** Reports whether an address is a loopback address. */
 export function isLoopback(host: string): boolean {
   return host === 'localhost' || host === '::1' || /^127(\.\d{1,3}){1,3}$/.test(host);
 }
 
-/** Listens on TCP. Throws a `UserError` that names the port and whom it is for. */
+/** Listens on a TCP port. Throws a `UserError` that names the port and its purpose. */
 export async function listenOn(server: Server, at: HostPort, whom: string): Promise<void> {
   await listening(server, { host: at.host, port: at.port }).catch(
     (error: NodeJS.ErrnoException) => {
       throw new UserError(
         error.code === 'EADDRINUSE'
-          ? `port ${at.port} on ${at.host} is taken, so ${whom} cannot be listened to there`
-          : `cannot listen to ${whom} on ${at.host}:${at.port}: ${error.message}`,
-        'Stop whoever listens there, or choose another port.',
+          ? `cannot listen for ${whom}: port ${at.port} on ${at.host} is already in use`
+          : `cannot listen for ${whom} on ${at.host}:${at.port}: ${error.message}`,
+        'Stop the process that uses the port, or choose another port.',
       );
     },
   );
 }
 
-/** Listens on a unix socket that only this user may use. Replaces a socket file that no process listens on. */
+/** Listens on a unix socket that only this user can access, replacing a stale socket file. */
 export async function listenOnSocket(server: Server, path: string): Promise<void> {
   if (Buffer.byteLength(path) > MAX_SOCKET_PATH_BYTES)
     throw new UserError(
-      `the path of the socket is longer than ${MAX_SOCKET_PATH_BYTES} bytes: ${path}`,
-      'Choose a shorter folder.',
+      `the socket path is longer than ${MAX_SOCKET_PATH_BYTES} bytes: ${path}`,
+      'Choose a shorter path.',
     );
   if (await answers(path))
     throw new UserError(
-      `another process listens on ${path}`,
+      `another process is listening on ${path}`,
       'Stop it first, or choose another path.',
     );
   try {
@@ -49,7 +49,7 @@ export async function listenOnSocket(server: Server, path: string): Promise<void
   } catch (error) {
     throw new UserError(
       `cannot listen on ${path}: ${(error as Error).message}`,
-      'Choose a path in a folder of your own.',
+      'Choose a path in a directory that you can write to.',
     );
   }
 }
@@ -82,7 +82,7 @@ function listening(
     server.once('error', failed);
     server.listen({ ...at, backlog: 1024 }, () => {
       server.off('error', failed);
-      // Later errors are failed accepts, for lack of file handles. Only that client is affected.
+      // Later errors are failed accepts due to a lack of file descriptors, which affect only that client.
       server.on('error', () => {});
       done();
     });

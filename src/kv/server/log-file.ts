@@ -1,10 +1,9 @@
 /**
- * The format of the log on disk: a frame for each group of records that were written together, with checksums over its
- * header and its records. A last frame that is incomplete is what a crash leaves, and is cut off. Any other damage is
- * refused.
+ * The on-disk log format: one frame per group of records, with separate checksums for the header and the records. An
+ * incomplete last frame is the normal result of a crash and is truncated. Any other corruption is an error.
  *
- * Frame: `u32 magic | u32 bytes of records | u32 crc of records | u32 count | u64 last position | u32 crc of the
- * header`, then the records, each with its length before it.
+ * A frame is `u32 magic | u32 bytes of records | u32 crc of records | u32 count | u64 last position | u32 crc of the
+ * header`, followed by the length-prefixed records.
  */
 import { crc32 } from 'node:zlib';
 import { Reader, Writer } from '../../base/bytes.ts';
@@ -12,7 +11,7 @@ import { Reader, Writer } from '../../base/bytes.ts';
 const MAGIC = 0x31_67_6c_48;
 const GROUP_HEADER_BYTES = 28;
 
-/** The group of these records: header and records. `last`: position of the last one. */
+/** Encodes records as one frame. `last` is the log position of the last record. */
 export function groupOf(records: readonly Uint8Array[], last: number): Buffer {
   const w = new Writer(4096);
   w.reserve(GROUP_HEADER_BYTES);
@@ -29,15 +28,15 @@ export function groupOf(records: readonly Uint8Array[], last: number): Buffer {
 
 export interface LogContent {
   readonly records: readonly Buffer[];
-  /** Position of the last record; 0: none. */
+  /** The position of the last record, or 0 if the log is empty. */
   readonly last: number;
-  /** Length of the valid part. After it there may be an incomplete frame, which has to be cut off. */
+  /** The length of the valid prefix. Any remainder is an incomplete frame that must be truncated. */
   readonly soundBytes: number;
-  /** Set if the log is damaged before its last frame: where, and how. */
+  /** The offset and description of any corruption before the last frame. */
   readonly damage?: { readonly offset: number; readonly what: string };
 }
 
-/** Reads a whole log. It accepts any bytes, and tells which part of them is valid. */
+/** Parses a whole log. It accepts arbitrary bytes and reports how many of them are valid. */
 export function readLog(bytes: Buffer): LogContent {
   const records: Buffer[] = [];
   let last = 0;
@@ -51,7 +50,7 @@ export function readLog(bytes: Buffer): LogContent {
   while (at < bytes.length) {
     const header = readHeader(bytes, at);
     if (header === undefined) {
-      if (headerBehind(bytes, at + 1)) return damaged('the header of a group is damaged');
+      if (headerBehind(bytes, at + 1)) return damaged('a group header is corrupt');
       break;
     }
     const start = at + GROUP_HEADER_BYTES;
@@ -62,9 +61,9 @@ export function readLog(bytes: Buffer): LogContent {
       break;
     }
     const group = readRecords(bytes, start, end, header.count);
-    // A group without records has no position of its own: it was written to test the disk.
+    // An empty group does not advance the position, because it was written only to probe the disk.
     const follows = header.last > last || (header.last === last && header.count === 0);
-    if (group === undefined || !follows) return damaged('a group that contradicts itself');
+    if (group === undefined || !follows) return damaged('a group is inconsistent with its header');
     records.push(...group);
     last = header.last;
     at = end;
@@ -90,7 +89,7 @@ function readHeader(bytes: Buffer, at: number): Header | undefined {
   };
 }
 
-/** True: there is a valid header after `from`, so that the damage before it is not just an incomplete last frame. */
+/** Reports whether a valid header follows `from`, in which case the corruption is not just an incomplete last frame. */
 function headerBehind(bytes: Buffer, from: number): boolean {
   const magic = Buffer.alloc(4);
   magic.writeUInt32LE(MAGIC);

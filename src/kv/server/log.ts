@@ -1,10 +1,10 @@
 /**
- * The log of the replica's process: a JSON object on each line of stderr. `-v` adds changes of state, `-vv` every
- * message. The lines of one turn of the event loop are written at once, which keeps `-vv` fast enough.
+ * The process log of a replica, written to stderr as one JSON object per line. `-v` adds state changes and `-vv` adds
+ * every message. The lines of one event loop iteration are written together, which keeps `-vv` fast enough.
  */
 import type { NodeName } from '../../base/operation.ts';
 
-/** 0: what the user has to know; 1: changes of state; 2: every message. */
+/** Level 0 logs only essential events, 1 adds state changes, and 2 adds every message. */
 export type Verbosity = 0 | 1 | 2;
 
 export type LogLevel = 'error' | 'warn' | 'info' | 'debug' | 'trace';
@@ -14,17 +14,17 @@ export interface Log {
   error(event: string, fields?: LogFields): void;
   warn(event: string, fields?: LogFields): void;
   info(event: string, fields?: LogFields): void;
-  /** Changes of state: from `-v` on. */
+  /** Logs a state change, at `-v` and above. */
   debug(event: string, fields?: LogFields): void;
-  /** Single messages: from `-vv` on. Ask `verbosity` before building the fields. */
+  /** Logs an individual message, at `-vv`. Callers should check `verbosity` before building the fields. */
   trace(event: string, fields?: LogFields): void;
-  /** Writes out what is pending, at once. */
+  /** Writes pending lines immediately. */
   flush(): void;
 }
 
 export type LogFields = Readonly<Record<string, unknown>>;
 
-/** A log whose lines go to `write` (default: stderr). */
+/** Creates a log that passes its lines to `write`, which defaults to stderr. */
 export function openLog(
   node: NodeName,
   verbosity: Verbosity,

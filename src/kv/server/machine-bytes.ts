@@ -1,4 +1,4 @@
-/** Encodes what a machine sends and appends: messages as frames for links, records for the log. */
+/** Encodes and decodes a state machine's messages as link frames, and its records as log entries. */
 import { Reader, Writer } from '../../base/bytes.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { beginFrame, endFrame } from '../../harness/wire/frames.ts';
@@ -8,33 +8,33 @@ export class MachineBytes {
   readonly #frame = new Writer(64 * 1024);
   readonly #record = new Writer(1024);
   readonly #reader = new Reader(new Uint8Array());
-  /** The message that was encoded last: a broadcast is encoded once. */
+  /** The most recently encoded message, so that a broadcast is encoded only once. */
   #framed: unknown;
 
   constructor(protocol: Protocol) {
     this.#protocol = protocol;
   }
 
-  /** The frame of a message, valid until the next one is asked for. */
+  /** Returns the frame for a message. It is valid until the next call. */
   frame(message: unknown): Writer {
     if (message !== this.#framed) this.#encode(message);
     return this.#frame;
   }
 
-  /** Decodes a message; undefined: it is none. */
+  /** Decodes a message. Returns undefined if it is invalid. */
   message(kind: number, bytes: Uint8Array, start: number, end: number): unknown {
     this.#reader.reset(bytes, start, end);
     return this.#protocol.messages.decode(kind, this.#reader);
   }
 
-  /** The bytes of a record, valid until the next one is asked for. */
+  /** Returns the bytes of a record. They are valid until the next call. */
   record(record: unknown): Uint8Array {
     this.#record.reset();
     this.#protocol.records.encode(record, this.#record);
     return this.#record.view();
   }
 
-  /** Decodes a record; undefined: it is none of this protocol. */
+  /** Decodes a record. Returns undefined if it is not valid for this protocol. */
   readRecord(bytes: Uint8Array): unknown {
     return this.#protocol.records.decode(new Reader(bytes));
   }

@@ -1,6 +1,6 @@
 /**
- * Entry of a replica process, and `hermes replica`: reads the options, takes the data folder, starts
- * the host, and stops it on a signal or, with `--secret-stdin`, when stdin ends.
+ * The entry point of a replica process and of `hermes replica`. It parses the options, locks the data directory and
+ * runs the host until a signal arrives or, with `--secret-stdin`, until stdin is closed.
  */
 import { randomInt } from 'node:crypto';
 import { nodeName } from '../../base/node-name.ts';
@@ -21,20 +21,20 @@ import { parseReplicaArgs, type ReplicaOptions } from './replica-options.ts';
 
 const EXIT_OURS = 255;
 const EXIT_USER = 254;
-/** How long a replica may take to end once its disk failed, in ms. */
+/** The time in ms that a replica may take to exit after a disk failure. */
 const END_WITHIN_MS = 1_000;
 
-/** The end of a replica that was told to stop. */
+/** The result of a replica that was stopped gracefully. */
 export interface ReplicaEnd {
   readonly node: NodeName;
   readonly incarnation: number;
-  /** `SIGTERM`, `SIGINT` or `end of stdin`. */
+  /** The reason: `SIGTERM`, `SIGINT` or `end of stdin`. */
   readonly stopped: string;
 }
 
 /**
- * Runs a replica until it is told to stop. Throws a `UserError` for what the user can mend before it
- * serves; what breaks later ends the process.
+ * Runs a replica until it is stopped. Throws a `UserError` for startup problems that the user can fix; later failures
+ * terminate the process.
  */
 export async function runReplica(argv: readonly string[]): Promise<ReplicaEnd> {
   const given = parseReplicaArgs(argv, process.env);
@@ -55,7 +55,7 @@ export async function runReplica(argv: readonly string[]): Promise<ReplicaEnd> {
   }
 }
 
-/** Runs the replica in its locked data folder. */
+/** Runs the replica in its locked data directory. */
 async function serve(
   options: ReplicaOptions,
   secret: string,
@@ -69,7 +69,7 @@ async function serve(
     ...(stdinEnd ? [stdinEnd.then(() => 'end of stdin')] : []),
   ]);
   const failed = Promise.withResolvers<never>();
-  failed.promise.catch(() => undefined); // during the start it is thrown there
+  failed.promise.catch(() => undefined); // A failure during startup is thrown by `start` itself.
   const unexpected = (error: unknown): void => die(log, error);
   process.on('uncaughtException', unexpected);
   const owner = { id, cluster: options.cluster, protocol: options.protocol.name };
@@ -95,9 +95,9 @@ async function serve(
     state: host.status().state,
   });
   const stopped = await Promise.race([told, failed.promise]).catch((error: unknown) => {
-    // The disk failed: nothing more is promised, so nothing more is written.
+    // After a disk failure, the replica must not write or promise anything more.
     log.error('disk failed', { error: (error as Error).message });
-    // The process has to end, even if something still waits for that disk.
+    // The process must exit even if something is still waiting for the disk.
     setTimeout(() => process.exit(EXIT_OURS), END_WITHIN_MS);
     throw error;
   });
@@ -114,13 +114,13 @@ function signal(name: 'SIGTERM' | 'SIGINT'): Promise<string> {
   });
 }
 
-/** A `UserError` for what the user can mend (a full disk), else the error itself. */
+/** Wraps an error that the user can fix, such as a full disk, in a `UserError`. Other errors are returned unchanged. */
 function diskError(dataDir: string, error: Error): Error {
   const { code } = error as NodeJS.ErrnoException;
   return code !== undefined && MENDABLE.has(code)
     ? new UserError(
         `cannot write to ${dataDir}: ${error.message}`,
-        'Make room, or mend its rights; then start the replica again.',
+        'Free up space or fix the permissions, and then restart the replica.',
       )
     : error;
 }
@@ -134,7 +134,7 @@ const MENDABLE: ReadonlySet<string> = new Set([
   'EMFILE',
 ]);
 
-/** Ends the process on a bug of ours, or of the machine: a replica that went on would answer wrongly. */
+/** Exits on an internal error, because a replica that continued could return incorrect results. */
 function die(log: Log, error: unknown): never {
   log.error('crashed', {
     error: error instanceof Error ? (error.stack ?? error.message) : String(error),
@@ -142,7 +142,7 @@ function die(log: Log, error: unknown): never {
   return process.exit(EXIT_OURS);
 }
 
-/** The first line of stdin, and its end. */
+/** Returns promises for the first line of stdin and for its end. */
 function readStdin(): { line: Promise<string>; end: Promise<void> } {
   const line = Promise.withResolvers<string>();
   const end = Promise.withResolvers<void>();
@@ -154,7 +154,7 @@ function readStdin(): { line: Promise<string>; end: Promise<void> } {
     if (rest !== undefined && first !== undefined) line.resolve(first.trim());
   });
   const ended = (): void => {
-    line.reject(new UserError('--secret-stdin, but stdin ended before its first line'));
+    line.reject(new UserError('--secret-stdin was given, but stdin ended before the first line'));
     end.resolve();
   };
   process.stdin.on('end', ended);
@@ -175,4 +175,5 @@ async function entry(): Promise<void> {
   }
 }
 
-if (isProgram(import.meta.url)) void entry(); // no await: require() takes no file that has one
+// There is no top-level await, because require() cannot load such a module.
+if (isProgram(import.meta.url)) void entry();

@@ -1,6 +1,6 @@
 /**
- * Members that die, come back, join and leave, as real processes: what was acknowledged stays, what
- * must not be answered is not.
+ * Tests crashes, restarts, joins and leaves with real processes. Acknowledged writes must survive, and nodes must
+ * reject the requests that they cannot serve.
  */
 import { rmSync } from 'node:fs';
 import { expect, test } from 'vitest';
@@ -21,7 +21,7 @@ async function kill(node: TestReplica): Promise<void> {
   await node.exited();
 }
 
-/** Writes through one node until told to stop; goes to the next one when it is gone. */
+/** Writes through one node until stopped, and fails over to the next node when it goes down. */
 class Load {
   readonly written = new Map<string, string>();
   readonly #nodes: readonly TestReplica[];
@@ -30,7 +30,7 @@ class Load {
   ok = 0;
   unknown = 0;
   refused = 0;
-  /** Longest time without an answer at a node that is up, ms. */
+  /** The longest time in ms without a response from a running node. */
   gapMs = 0;
 
   constructor(nodes: readonly TestReplica[], name: string) {
@@ -55,7 +55,7 @@ class Load {
     }
   }
 
-  /** Until the node refuses or is gone. */
+  /** Writes until the node rejects a request or goes down. */
   async #write(client: Connection, name: string): Promise<void> {
     while (this.#running) {
       const value = String(this.ok + this.unknown + this.refused);
@@ -75,7 +75,7 @@ class Load {
   }
 }
 
-test('each node in turn is killed under load and comes back: nothing acknowledged is lost', async () => {
+test('loses no acknowledged write when each node in turn is killed and restarted under load', async () => {
   await using trio = await startReplicas(3);
   const loads = ['a', 'b'].map((name) => new Load(trio.nodes, name));
   for (const node of trio.nodes) {
@@ -92,7 +92,7 @@ test('each node in turn is killed under load and comes back: nothing acknowledge
       expect(ok).toBeGreaterThan(50);
       const sum = Number(await client.say(`GET ${name}`));
       expect(sum).toBeGreaterThanOrEqual(ok);
-      // A connection that was lost told nothing of the request it carried.
+      // A request on a lost connection is indeterminate.
       expect(sum).toBeLessThanOrEqual(ok + unknown + trio.nodes.length);
       const keys = [...written.keys()];
       const values = await Promise.all(keys.map((key) => client.say(`GET ${key}`)));
@@ -103,7 +103,7 @@ test('each node in turn is killed under load and comes back: nothing acknowledge
   console.log(`longest wait for an update at a live node: ${Math.max(...gaps)} ms`);
 }, 120_000);
 
-test('a brand-new node joins, serves, leaves, and joins again; the acceptors stay those of the start', async () => {
+test('a new node joins, serves, leaves and rejoins without changing the acceptors', async () => {
   await using trio = await startReplicas(3);
   const [n1] = trio.nodes as Three;
   await using old = await Connection.open(n1.port);
@@ -120,7 +120,7 @@ test('a brand-new node joins, serves, leaves, and joins again; the acceptors sta
   expect((await status(n4)).state).toBe('left');
   expect(await client.say('GET k')).toMatch(/^-NOTMEMBER /);
   expect((await status(n1)).members.map(({ id }) => id)).toEqual([0, 1, 2]);
-  // It stays out, also when it is started again.
+  // It stays out of the view even after a restart.
   await kill(n4);
   await n4.restart();
   await pause(1500);
@@ -130,7 +130,7 @@ test('a brand-new node joins, serves, leaves, and joins again; the acceptors sta
   expect(await again.say('GET k')).toBe('w');
 }, 60_000);
 
-test('where a majority is gone the rest refuses, and goes on with all data when it is back', async () => {
+test('rejects requests without a majority, and resumes with all data when the majority returns', async () => {
   await using trio = await startReplicas(3);
   const [n1, n2, n3] = trio.nodes as Three;
   await using client = await Connection.open(n1.port);
@@ -146,7 +146,7 @@ test('where a majority is gone the rest refuses, and goes on with all data when 
   expect(await client.say('GET k')).toBe('v');
 }, 60_000);
 
-test('where the memory of all members is gone, every operation is told LOST', async () => {
+test('returns LOST for every operation after all members have lost their memory', async () => {
   await using trio = await startReplicas(3);
   await Promise.all(trio.nodes.map(kill));
   await Promise.all(trio.nodes.map((node) => node.restart()));
@@ -160,7 +160,7 @@ test('where the memory of all members is gone, every operation is told LOST', as
   }
 }, 60_000);
 
-test('an acceptor whose disk is lost takes part and does not vote, until it is mended', async () => {
+test('an acceptor that lost its disk serves data but does not vote until it is repaired', async () => {
   await using trio = await startReplicas(3);
   const [n1, n2, n3] = trio.nodes as Three;
   await using client = await Connection.open(n1.port);
@@ -170,7 +170,7 @@ test('an acceptor whose disk is lost takes part and does not vote, until it is m
   await n3.restart();
   await serving(n3);
   expect((await status(n3)).vote).toBe('lost');
-  // n1 and n3 are two of three, but only one of them votes.
+  // n1 and n3 are a majority of the nodes, but only one of them votes.
   await kill(n2);
   await eventually(async () => (await status(n1)).state === 'no-lease');
   await n2.restart();

@@ -1,6 +1,7 @@
 /**
- * One TCP connection between two replicas: HELLO, AUTH, then frames in both directions, and PING and PONG. It reports
- * when it is up and when it is gone. `peer-links.ts` decides who dials, and which of several connections counts.
+ * One TCP connection between two replicas: a HELLO and AUTH handshake, followed by frames in both directions and PING
+ * and PONG. It reports when it is up and when it closes. `peer-links.ts` decides which side dials and which of several
+ * connections is used.
  */
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import type { Socket } from 'node:net';
@@ -25,7 +26,7 @@ import {
   type Side,
 } from '../../harness/wire/link-control.ts';
 
-/** What both ends must agree on, and the identity of this one. */
+/** The cluster name and secret that both ends must share, and the identity of this end. */
 export interface LinkIdentity {
   readonly cluster: string;
   readonly self: NodeRef;
@@ -33,23 +34,23 @@ export interface LinkIdentity {
 }
 
 export interface ConnectionEvents {
-  /** A HELLO of this cluster arrived. Returns why the connection is refused; undefined: it is accepted. */
+  /** Handles a HELLO from this cluster. Returns the reason for rejecting the connection, or undefined to accept it. */
   hello(connection: PeerConnection, from: NodeRef): Refusal | undefined;
-  /** Both sides have proved that they know the secret. */
+  /** Called when both sides have proved that they know the secret. */
   up(connection: PeerConnection): void;
-  /** Takes a message of the protocol. False: it cannot be decoded. */
+  /** Delivers a protocol message. Returns false if it cannot be decoded. */
   frame(from: NodeRef, kind: number, bytes: Uint8Array, start: number, end: number): boolean;
-  /** Called once, for any reason; `fault` is set if the other side broke the rules. */
+  /** Called exactly once when the connection closes. `fault` is set if the peer violated the protocol. */
   closed(connection: PeerConnection, fault: string | undefined): void;
 }
 
-/** `fault`: it is logged. Otherwise there is simply one connection too many. */
+/** A rejected connection is logged if `fault` is set; otherwise it was merely redundant. */
 export interface Refusal {
   readonly why: string;
   readonly fault: boolean;
 }
 
-/** Longest frame before the other side has proved itself, so that strangers cannot fill the memory. */
+/** The maximum frame size before authentication, so that an unauthenticated peer cannot exhaust memory. */
 const HANDSHAKE_BYTES = 1024;
 
 export class PeerConnection {
@@ -62,9 +63,9 @@ export class PeerConnection {
   #theirs: Hello | undefined;
   #state: 'hello' | 'auth' | 'up' | 'closed' = 'hello';
   #fault: string | undefined;
-  /** True time (ms) at which the other side was last heard. */
+  /** The true time in ms at which data was last received. */
   heardMs = performance.now();
-  /** Time of the last PING there and back, µs. */
+  /** The round-trip time of the last PING, in µs. */
   roundTripUs: number | undefined;
 
   constructor(socket: Socket, side: Side, identity: LinkIdentity, events: ConnectionEvents) {
@@ -87,7 +88,7 @@ export class PeerConnection {
     if (side === 'dialler') socket.on('connect', () => void socket.write(helloFrame(this.#mine)));
   }
 
-  /** The other end, known from its HELLO; to be trusted only when `isUp`. */
+  /** The peer's identity from its HELLO. It is authenticated only once `isUp` is true. */
   get peer(): NodeRef | undefined {
     return this.#theirs?.from;
   }
@@ -96,7 +97,7 @@ export class PeerConnection {
     return this.#state === 'up';
   }
 
-  /** Bytes handed over that the kernel has not taken yet. */
+  /** The number of written bytes that the kernel has not accepted yet. */
   get unsentBytes(): number {
     return this.#socket.writableLength;
   }
@@ -128,7 +129,7 @@ export class PeerConnection {
 
   #data(piece: Uint8Array): void {
     this.heardMs = performance.now();
-    if (!this.#reader.push(piece)) this.#fail('garbage instead of a frame');
+    if (!this.#reader.push(piece)) this.#fail('invalid frame');
   }
 
   #frame(kind: number, bytes: Uint8Array, start: number, end: number): void {
@@ -144,7 +145,7 @@ export class PeerConnection {
   }
 
   #onHello(hello: Hello | undefined): void {
-    if (hello === undefined) return this.#fail('garbage instead of HELLO');
+    if (hello === undefined) return this.#fail('invalid handshake: expected HELLO');
     if (hello.cluster !== this.#identity.cluster)
       return this.#fail(
         `a replica of another cluster ("${hello.cluster.replace(/[^ -~]/g, '?')}")`,
@@ -161,9 +162,9 @@ export class PeerConnection {
   #onAuth(proof: Uint8Array | undefined): void {
     const hello = this.#theirs as Hello;
     const other = this.side === 'dialler' ? 'acceptor' : 'dialler';
-    if (proof === undefined) return this.#fail('garbage instead of AUTH');
+    if (proof === undefined) return this.#fail('invalid handshake: expected AUTH');
     if (!timingSafeEqual(proof, this.#proof(other, hello)))
-      return this.#fail('it does not know the secret of the cluster');
+      return this.#fail('authentication failed: wrong cluster secret');
     if (this.side === 'acceptor') this.send(authFrame(this.#proof('acceptor', hello)));
     this.#state = 'up';
     this.#reader.limit(MAX_FRAME_BYTES);
@@ -173,12 +174,12 @@ export class PeerConnection {
   #onFrame(kind: number, bytes: Uint8Array, start: number, end: number): void {
     if (kind >= PROTOCOL_KIND) {
       if (!this.#events.frame((this.#theirs as Hello).from, kind, bytes, start, end))
-        this.#fail(`garbage in a frame of kind ${kind}`);
+        this.#fail(`invalid frame of kind ${kind}`);
       return;
     }
     const sent =
       kind === LINK_KIND.ping || kind === LINK_KIND.pong ? readPing(bytes, start, end) : undefined;
-    if (sent === undefined) return this.#fail(`garbage in a frame of kind ${kind}`);
+    if (sent === undefined) return this.#fail(`invalid frame of kind ${kind}`);
     if (kind === LINK_KIND.ping) this.send(pongFrame(sent));
     else this.roundTripUs = Math.max(0, Math.floor(performance.now() * 1000) - sent);
   }

@@ -45,7 +45,7 @@ function dial(): Socket {
   return socket;
 }
 
-/** A peer as far as the handshake goes. */
+/** A fake peer that performs only the handshake. */
 async function peer(
   inc = 1,
   id = 1,
@@ -79,7 +79,7 @@ function frame(kind: number, payload: string): Buffer {
 
 const events = (): string[] => lines.map((line) => (JSON.parse(line) as { event: string }).event);
 
-test('frames go both ways, one write per turn', async () => {
+test('sends frames in both directions, with one write per turn', async () => {
   const { connection, got } = await peer();
   for (const text of ['a', 'b']) {
     const bytes = frame(16, text);
@@ -97,7 +97,7 @@ test('frames go both ways, one write per turn', async () => {
   });
 });
 
-test('a newer connection of a peer replaces the older one', async () => {
+test("replaces a peer's older connection with a newer one", async () => {
   const older = await peer(1);
   const newer = await peer(5);
   await eventually(async () => older.socket.destroyed);
@@ -105,7 +105,7 @@ test('a newer connection of a peer replaces the older one', async () => {
   expect(links.up().map((l) => l.peer)).toEqual([{ id: 1, inc: 5 }]);
 });
 
-test('a peer that is silent is given up; what does not fit its buffer is dropped and counted', async () => {
+test('closes the link to a silent peer, and drops and counts frames that overflow its buffer', async () => {
   const { socket } = await peer();
   socket.pause();
   const large = frame(16, 'x'.repeat(1024 * 1024));
@@ -121,7 +121,7 @@ test('a peer that is silent is given up; what does not fit its buffer is dropped
   expect(links.counters.dropsDown).toBe(1);
 });
 
-describe('one line and a closed connection for', () => {
+describe('logs one line and closes the connection for', () => {
   test.each([
     [
       'bytes that are no frame',
@@ -149,7 +149,7 @@ describe('one line and a closed connection for', () => {
     ['a message that the protocol does not know', 99, 'garbage in a frame of kind 99'],
     ['link control that there is not', 9, 'garbage in a frame of kind 9'],
     ['a PING that is none', 3, 'garbage in a frame of kind 3'],
-  ])('%s, on a link', async (_what, kind, reason) => {
+  ])('%s on an established link', async (_what, kind, reason) => {
     const { connection, socket } = await peer();
     connection.send(frame(kind, ''));
     await eventually(async () => socket.destroyed);
@@ -158,26 +158,26 @@ describe('one line and a closed connection for', () => {
   });
 });
 
-test('whoever says nothing is closed after a while, without a word', async () => {
+test('closes an idle unauthenticated connection after a timeout without logging', async () => {
   const socket = dial();
   await once(socket, 'close');
   expect(lines).toEqual([]);
 });
 
-test('whoever dials has a higher id; nobody need have been configured with it', async () => {
+test('accepts a dialler with a higher id even if it was not configured', async () => {
   const newcomer = await peer(7, 3);
   expect(links.up().map((l) => l.peer)).toEqual([{ id: 3, inc: 7 }]);
   links.send(3, frame(16, 'hello'), 0, 10);
   links.flush();
   await eventually(async () => newcomer.got.includes('hello'));
-  // It is known from now on: an earlier life of it is refused.
+  // The node is now known, so its earlier incarnations are rejected.
   await expect(peer(6, 3)).rejects.toThrow('closed');
   await expect(peer(1, 0)).rejects.toThrow('closed');
   await expect(peer(1, 64)).rejects.toThrow('closed');
   expect(links.counters.connectionsRefused).toBe(3);
 });
 
-test('a node that goes on under a new incarnation makes its links anew', async () => {
+test('re-establishes all links after a new incarnation starts', async () => {
   const { socket } = await peer();
   links.reidentify({ id: 0, inc: 9 });
   await eventually(async () => socket.destroyed);

@@ -1,12 +1,12 @@
 /**
- * The links of a replica: one TCP connection for each pair, dialled by the node with the higher id. Links are
- * supervised here, since after lost packets TCP alone takes seconds to recover. There is a PING each 100 ms; after 400
- * ms of silence the connection is closed and dialled again, at once and then every 250 ms with jitter. Each try ends
- * after 2 s (a stopped process accepts in its kernel but never says HELLO), and of several tries only one gets an AUTH.
- * The accepting side replaces an older connection by a newer one.
+ * The links of a replica: one TCP connection per pair of nodes, dialled by the higher id. Links are supervised here
+ * because TCP alone takes seconds to recover from packet loss. A PING is sent every 100 ms; after 400 ms of silence,
+ * the connection is closed and redialled immediately and then every 250 ms with jitter. Each attempt times out after 2
+ * s (the kernel of a paused process accepts connections but never sends HELLO), and only one concurrent attempt
+ * proceeds to AUTH. The accepting side replaces an older connection with a newer one.
  *
- * A node that joins a running cluster has the highest id and so dials all others. They accept every node that knows the
- * secret, whether its id was configured or not.
+ * A node that joins a running cluster has the highest id and therefore dials all others. They accept any node that
+ * knows the secret, even if its id was not configured.
  */
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { Writer } from '../../base/bytes.ts';
@@ -24,11 +24,11 @@ import {
   type Refusal,
 } from './peer-connection.ts';
 
-/** Durations in ms, before they are scaled. */
+/** The link timeouts in ms, before scaling. */
 export const LINK_TIMING = { pingMs: 100, silenceMs: 400, redialMs: 250, tryMs: 2000 } as const;
-/** The most bytes that may wait for a peer. Frames beyond that are dropped and counted. */
+/** The maximum number of unsent bytes per peer. Further frames are dropped and counted. */
 export const MAX_UNSENT_BYTES = 8 * 1024 * 1024;
-/** The most connections that have not proved themselves yet. */
+/** The maximum number of unauthenticated connections. */
 const MAX_STRANGERS = 256;
 /** A link's buffer is replaced by a small one if it grew beyond this. */
 const KEEP_BUFFER_BYTES = 1024 * 1024;
@@ -36,11 +36,11 @@ const KEEP_BUFFER_BYTES = 1024 * 1024;
 export interface PeerLinksOptions {
   readonly identity: LinkIdentity;
   readonly listen: HostPort | undefined;
-  /** Addresses of other nodes, by id. A higher id that is not among them may dial. */
+  /** The addresses of the other nodes by id. A node with a higher id may dial in without being listed. */
   readonly peers: ReadonlyMap<NodeId, HostPort>;
   readonly timeScale: number;
   readonly log: Log;
-  /** A message of the protocol. False: it is none. */
+  /** Delivers a protocol message. Returns false if it cannot be decoded. */
   readonly onFrame: (
     from: NodeRef,
     kind: number,
@@ -52,18 +52,18 @@ export interface PeerLinksOptions {
 
 interface Link {
   readonly id: NodeId;
-  /** Absent: a node that joined later and dials by itself. */
+  /** The peer's address, or undefined for a node that joined later and dials in. */
   readonly address: HostPort | undefined;
   readonly out: { w: Writer };
   connection: PeerConnection | undefined;
-  /** Bytes that the kernel had not taken when `out` was last empty. */
+  /** The number of bytes that the kernel had not accepted when `out` was last empty. */
   unsentBytes: number;
-  /** Tries under way, and the one of them that got our AUTH. */
+  /** The connection attempts in progress. `claimed` is the one that was sent our AUTH. */
   readonly tries: Set<PeerConnection>;
   claimed: PeerConnection | undefined;
   redial: NodeJS.Timeout | undefined;
   upMs: number;
-  /** Highest incarnation that proved itself. */
+  /** The highest authenticated incarnation of the peer. */
   inc: number;
 }
 
@@ -86,7 +86,7 @@ export interface LinkCounters {
   framesSent: number;
   framesReceived: number;
   bytesSent: number;
-  /** Dropped because the peer took no more, and because there was no link. */
+  /** The frames dropped because the send buffer was full (`dropsFull`) or the link was down (`dropsDown`). */
   dropsFull: number;
   dropsDown: number;
   linksMade: number;
@@ -96,7 +96,7 @@ export interface LinkCounters {
 export class PeerLinks {
   readonly #options: PeerLinksOptions;
   readonly #links = new Map<NodeId, Link>();
-  /** Links that were up at least once, by id. */
+  /** The links that have been up at least once, indexed by id. */
   readonly #up: (Link | undefined)[] = [];
   readonly #strangers = new Set<PeerConnection>();
   readonly #dirty: Link[] = [];
@@ -124,7 +124,7 @@ export class PeerLinks {
     );
   }
 
-  /** Listens and begins to dial. Throws a `UserError` if the port is taken. */
+  /** Starts listening and dialling. Throws a `UserError` if the port is in use. */
   async open(): Promise<void> {
     if (this.#options.listen !== undefined) {
       const server = createServer((socket) => this.#accept(socket));
@@ -134,13 +134,13 @@ export class PeerLinks {
     for (const link of this.#links.values()) this.#dial(link);
   }
 
-  /** Port for replicas. */
+  /** The port on which peers connect. */
   get port(): number | undefined {
     const address = this.#server?.address();
     return address !== null && typeof address === 'object' ? address.port : undefined;
   }
 
-  /** The peers to which a link is up. */
+  /** Returns the peers whose links are up. */
   up(): { readonly peer: NodeRef; readonly roundTripUs: number | undefined }[] {
     return [...this.#links.values()].flatMap(({ connection }) =>
       connection?.peer === undefined
@@ -149,7 +149,7 @@ export class PeerLinks {
     );
   }
 
-  /** Puts a whole frame, `bytes[start … end)`, into the buffer of a peer; it leaves at `flush`. */
+  /** Buffers the frame in `bytes[start … end)` for a peer. It is sent on the next `flush`. */
   send(to: NodeId, bytes: Uint8Array, start: number, end: number): void {
     const link = this.#up[to];
     if (link?.connection === undefined) {
@@ -157,7 +157,7 @@ export class PeerLinks {
       return;
     }
     const { w } = link.out;
-    // What the kernel has not taken changes between turns only.
+    // The kernel's backlog changes only between turns.
     if (w.length === 0) link.unsentBytes = link.connection.unsentBytes;
     if (w.length + end - start + link.unsentBytes > MAX_UNSENT_BYTES) {
       this.counters.dropsFull++;
@@ -168,7 +168,7 @@ export class PeerLinks {
     this.counters.framesSent++;
   }
 
-  /** Writes once for each peer; called once in each turn of the event loop. */
+  /** Performs one write per peer. It is called once per turn. */
   flush(): void {
     for (const link of this.#dirty) {
       const { w } = link.out;
@@ -180,7 +180,7 @@ export class PeerLinks {
     this.#dirty.length = 0;
   }
 
-  /** Gives this node a new incarnation: all links are closed and made again. */
+  /** Switches to a new incarnation by closing and re-establishing all links. */
   reidentify(self: NodeRef): void {
     this.#identity = { ...this.#identity, self };
     for (const connection of this.#connections()) connection.close();
@@ -226,7 +226,7 @@ export class PeerLinks {
     this.#shakeHands(socket, 'acceptor', this.#strangers, (_, from) => this.#whyNotAccept(from));
   }
 
-  /** @param tries where the connection stands until it is up; that may take so long, and no longer */
+  /** @param attempts The set that holds the connection until the handshake completes or times out. */
   #shakeHands(
     socket: Socket,
     side: Side,
@@ -239,7 +239,7 @@ export class PeerLinks {
         clearTimeout(expiry);
         tries.delete(own);
         const { id } = own.peer as NodeRef;
-        // Whoever has proved itself gets a link, though its id was not configured.
+        // An authenticated node gets a link even if its id was not configured.
         this.#install(
           within(this.#links, id, () => newLink(id, undefined)),
           own,
@@ -261,18 +261,21 @@ export class PeerLinks {
 
   #whyNotAccept(from: NodeRef): Refusal | undefined {
     if (from.id <= this.#identity.self.id || from.id >= MAX_NODES)
-      return { why: `${nodeName(from.id)} has no business to dial here`, fault: true };
+      return { why: `${nodeName(from.id)} is not allowed to dial this node`, fault: true };
     const link = this.#links.get(from.id);
     return link && this.#whyOutdated(link, from);
   }
 
   #whyOutdated(link: Link, from: NodeRef): Refusal | undefined {
     return from.inc < link.inc
-      ? { why: `an earlier life of ${nodeName(from.id)} (${from.inc} < ${link.inc})`, fault: true }
+      ? {
+          why: `an earlier incarnation of ${nodeName(from.id)} (${from.inc} < ${link.inc})`,
+          fault: true,
+        }
       : undefined;
   }
 
-  /** Starts a try if this side has to dial and has no link, and the timer for the next try. */
+  /** Starts a connection attempt if this side dials and the link is down, and schedules the next attempt. */
   #dial(link: Link): void {
     const { address } = link;
     if (this.#closed || link.id > this.#identity.self.id || address === undefined) return;
@@ -290,13 +293,13 @@ export class PeerLinks {
   #whyNotGoOn(link: Link, own: PeerConnection, from: NodeRef): Refusal | undefined {
     if (from.id !== link.id)
       return {
-        why: `${nodeName(from.id)} answers at the address of ${nodeName(link.id)}`,
+        why: `found ${nodeName(from.id)} at the address of ${nodeName(link.id)}`,
         fault: true,
       };
     const outdated = this.#whyOutdated(link, from);
     if (outdated !== undefined) return outdated;
     if (link.claimed !== undefined || link.connection !== undefined)
-      return { why: 'another try was quicker', fault: false };
+      return { why: 'another attempt connected first', fault: false };
     link.claimed = own;
     for (const other of link.tries) if (other !== own) other.close();
     return undefined;
@@ -332,7 +335,7 @@ export class PeerLinks {
     if (link?.connection !== connection) return;
     link.connection = undefined;
     if (fault === undefined) this.#options.log.debug('link down', { peer: nodeName(link.id) });
-    // Dials again at once; if the link broke right after it was made, only after a pause.
+    // Redial immediately, unless the link failed right after it was established.
     const pace = LINK_TIMING.redialMs * this.#options.timeScale;
     if (performance.now() - link.upMs > pace) this.#dial(link);
     else if (!this.#closed) link.redial = setTimeout(() => this.#dial(link), pace);

@@ -1,4 +1,4 @@
-/** A TCP relay that can cut its connections, or hold back what they carry. */
+/** A TCP proxy that can close its connections or stall their traffic. */
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { freePorts } from '../../harness/cluster/testbed/ports.ts';
 
@@ -45,7 +45,7 @@ export class Pipe implements AsyncDisposable {
     this.#sockets.clear();
   }
 
-  /** From now on nothing comes through, though the connections stand. */
+  /** Stops forwarding data but keeps the connections open. */
   hold(): void {
     this.#held = true;
   }

@@ -1,58 +1,66 @@
-/**
- * The flags of a replica, in one table for the replica process, for `hermes replica`, and for the JSON of `--config
- * FILE`, which has the same names.
- */
+/** The flags of a replica. The replica process, `hermes replica` and the JSON of `--config FILE` share this table. */
 export interface ReplicaFlag {
   readonly name: string;
-  /** What it takes; absent: it is there or not. */
+  /** The placeholder for its value. A boolean flag has none. */
   readonly value?: string;
   readonly about: string;
-  /** Its short form, which counts: `-v`, `-vv`. */
+  /** The short form, which may be repeated: `-v`, `-vv`. */
   readonly char?: 'v';
 }
 
 export const REPLICA_FLAGS: readonly ReplicaFlag[] = [
-  takes('id', 'N', 'number of this replica: 1 is n1'),
-  takes('peers', '2=HOST:PORT,…', 'addresses at which the other replicas listen to replicas'),
+  takes('id', 'N', 'id of this replica: 1 is n1'),
+  takes('peers', '2=HOST:PORT,…', 'peer addresses of the other replicas'),
   takes(
     'acceptors',
     '1,2,…',
-    "numbers of the cluster's first replicas, which decide on its views (default: this one and its peers)",
+    "ids of the cluster's initial members, which vote on views (default: this replica and its peers)",
   ),
-  takes('data', 'DIR', 'folder of its own for identity and log'),
-  { name: 'bootstrap', about: 'first start of a new cluster; wants an empty folder' },
-  takes('listen', 'HOST:PORT|none', 'where clients are listened to (default 127.0.0.1:7400+N)'),
-  takes('socket', 'PATH', 'unix socket on which clients are listened to as well'),
-  takes('peer-listen', 'HOST:PORT', 'where replicas are listened to (default 127.0.0.1:7500+N)'),
-  takes('cluster', 'NAME', 'name of the cluster: only replicas of one name link (default hermes)'),
+  takes('data', 'DIR', 'data directory for the identity and log of this replica'),
+  { name: 'bootstrap', about: 'first start of a new cluster; requires an empty data directory' },
+  takes('listen', 'HOST:PORT|none', 'address to listen on for clients (default 127.0.0.1:7400+N)'),
+  takes('socket', 'PATH', 'unix socket to listen on for clients as well'),
+  takes(
+    'peer-listen',
+    'HOST:PORT',
+    'address to listen on for other replicas (default 127.0.0.1:7500+N)',
+  ),
+  takes(
+    'cluster',
+    'NAME',
+    'cluster name; only replicas with the same name connect (default hermes)',
+  ),
   takes('protocol', 'NAME', 'replication protocol (default hermes)'),
-  takes('mode', 'NAME', "way of use: what reads promise (default: the protocol's strongest)"),
+  takes('mode', 'NAME', "mode, which sets the read guarantees (default: the protocol's strongest)"),
   takes(
     'secret-file',
     'FILE',
-    'file whose first line is the secret of the cluster (or HERMES_SECRET in the environment)',
+    'file whose first line is the cluster secret (or set HERMES_SECRET)',
   ),
   {
     name: 'secret-stdin',
-    about: 'first line of stdin is the secret, the end of stdin ends the replica',
+    about: 'read the secret from the first line of stdin, and exit when stdin is closed',
   },
   {
     name: 'drop-root',
-    about: 'if started as root, run as nobody, who then owns the data directory',
+    about: 'if started as root, run as the user nobody, which then owns the data directory',
   },
-  takes('op-timeout-ms', 'MS', 'deadline of an operation (default 1000)'),
-  takes('time-scale', 'X', 'all timers of protocol and links times X (default 1)'),
-  takes('bug', 'NAME,…', 'planted bugs, by name or number (see hermes bugs)'),
-  takes('option', 'NAME=VALUE,…', 'options of the protocol: on, off, or a number'),
-  takes('seed', 'N', "seed of the protocol's chance (default: random)"),
-  { name: 'fault-points', about: 'for tests: HERMES FAULT may disturb its clock and its disk' },
+  takes('op-timeout-ms', 'MS', 'operation timeout (default 1000)'),
+  takes('time-scale', 'X', 'multiply all protocol and link timers by X (default 1)'),
+  takes('bug', 'NAME,…', 'bugs to inject, by name or number (see hermes bugs)'),
+  takes('option', 'NAME=VALUE,…', 'protocol options; each value is on, off or a number'),
+  takes('seed', 'N', "seed for the protocol's randomness (default: random)"),
+  {
+    name: 'fault-points',
+    about: 'allow HERMES FAULT to inject clock and disk faults, for testing',
+  },
   takes(
     'trace',
     'FILE',
-    'every message, change of a key and step goes to this file (hermes diagram)',
+    'record every message, key change and step in this file (see hermes diagram)',
   ),
-  takes('config', 'FILE', 'JSON with these names; flags win'),
-  { name: 'verbose', char: 'v', about: 'log changes of state (-v), every message (-vv)' },
+  takes('config', 'FILE', 'JSON file with these flag names; command-line flags take precedence'),
+  { name: 'verbose', char: 'v', about: 'log state changes (-v) or every message (-vv)' },
 ];
 
 function takes(name: string, value: string, about: string): ReplicaFlag {

@@ -33,7 +33,7 @@ interface Overrides {
   readonly onFatal?: (error: Error) => void;
 }
 
-/** Starts ledgers in this process; all know each other. */
+/** Starts fully connected ledger replicas in this process. */
 async function start(count: number, overrides: readonly Overrides[] = []): Promise<LedgerState[]> {
   const ports = await freePorts('127.0.0.1', count);
   const from = ledgers.length;
@@ -81,10 +81,10 @@ const client = (i: number): Promise<Connection> => Connection.open(hosts[i]?.por
 const linked = (i: number, count: number): Promise<void> =>
   eventually(async () => hosts[i]?.status().links.length === count);
 
-describe('a first boot that was cut short', () => {
+describe('an interrupted first boot', () => {
   const n1 = { id: 0, cluster: 'c', protocol: 'hermes' };
 
-  /** Boots a replica of one in a folder, as its process does. */
+  /** Boots a single-node replica in a directory, as its process would. */
   async function boot(bootstrap: boolean): Promise<ReplicaHost> {
     const host = await ReplicaHost.start({
       protocol: hermes,
@@ -110,7 +110,7 @@ describe('a first boot that was cut short', () => {
 
   const incarnation = (): string => readFileSync(join(dir, 'n1', 'incarnation'), 'utf8');
 
-  /** The log of a finished first boot. */
+  /** Returns the log of a completed first boot. */
   async function wholeLog(): Promise<Buffer> {
     await (await boot(true)).stop();
     const bytes = readFileSync(join(dir, 'n1', 'log'));
@@ -122,7 +122,7 @@ describe('a first boot that was cut short', () => {
     ['before anything was written', () => undefined],
     ['in the midst of the first record', (log: Buffer) => log.subarray(0, log.length - 3)],
     ['before its end was noted', (log: Buffer) => log],
-  ])('%s is begun anew, and the acceptor votes', async (_when, left) => {
+  ])('is repeated after %s, and the acceptor votes', async (_when, left) => {
     const log = left(await wholeLog());
     expect(await nextIncarnation(await folder(0), n1, true, Date.now())).toBe(1);
     expect(incarnation()).toBe('0 n1 c hermes/1\n');
@@ -133,14 +133,14 @@ describe('a first boot that was cut short', () => {
     await eventually(async () => host.status().state === 'serving');
   });
 
-  test('a later boot on a folder without a log is that of an acceptor that lost its disk', async () => {
+  test('treats a later boot without a log as an acceptor that lost its disk', async () => {
     await wholeLog();
     expect((await boot(false)).status()).toMatchObject({ vote: 'lost' });
   });
 });
 
-describe('the law of storage', () => {
-  test('an answer and a message wait for the disk; what need not wait passes them', async () => {
+describe('the durability contract', () => {
+  test('defers a response and a message until the sync, while other effects overtake them', async () => {
     const [one, two] = (await start(2)) as [LedgerState, LedgerState];
     await linked(0, 1);
     await using a = await client(0);
@@ -153,7 +153,7 @@ describe('the law of storage', () => {
     expect(readFileSync(join(dir, 'n1', 'log')).includes('k=1')).toBe(true);
   });
 
-  test('what was appended is there after a start, a checkpoint stands for what was before it', async () => {
+  test('recovers appended records after a restart, with a checkpoint replacing earlier ones', async () => {
     await start(1);
     await using a = await client(0);
     await Promise.all(['SET a 1', 'SET b 2'].map((line) => a.say(line)));
@@ -164,14 +164,14 @@ describe('the law of storage', () => {
     expect([...again.values.keys()]).toEqual(['c']);
   });
 
-  test('a log that another protocol wrote is refused', async () => {
+  test('rejects a log that another protocol wrote', async () => {
     await folder(0);
     writeFileSync(join(dir, 'n1', 'log'), groupOf([Buffer.from([200, 1])], 1));
     await expect(start(1)).rejects.toThrow(/holds records that ledger does not know/);
   });
 });
 
-test('a node that was removed is born anew: higher incarnation, new links, its log', async () => {
+test('a removed node restarts with a higher incarnation, new links and its log', async () => {
   const [, two] = (await start(2)) as [LedgerState, LedgerState];
   await linked(0, 1);
   await using a = await client(0);
@@ -195,7 +195,7 @@ test('a node that was removed is born anew: higher incarnation, new links, its l
   await eventually(async () => two.heard.at(-1)?.from.inc === anew.incarnation);
 });
 
-test('timers go off once, in local time; cancelled ones do not', async () => {
+test('fires timers once in local time, and never fires cancelled ones', async () => {
   const [one] = (await start(1)) as [LedgerState];
   await using a = await client(0);
   expect(await a.say('HERMES wait t1')).toBe('OK');
@@ -204,7 +204,7 @@ test('timers go off once, in local time; cancelled ones do not', async () => {
   expect(await a.say('HERMES crash')).toBe('-ERR no');
 });
 
-test('the machine hears of clients that leave before they were answered', async () => {
+test('notifies the state machine when a client disconnects before its response', async () => {
   const [one] = (await start(1)) as [LedgerState];
   const a = await client(0);
   void a.say('INCR k').catch(() => undefined);
@@ -214,7 +214,7 @@ test('the machine hears of clients that leave before they were answered', async 
   await eventually(async () => one.gone.length > 0);
 });
 
-test('a restarted peer replaces its older link; an earlier life of it is refused', async () => {
+test('a restarted peer replaces its older link, and its earlier incarnation is rejected', async () => {
   await start(2, [{}, { inc: 7 }]);
   await linked(0, 1);
   expect(hosts[0]?.status().links).toMatchObject([{ peer: 'n2', incarnation: 7 }]);
@@ -246,7 +246,7 @@ test('a restarted peer replaces its older link; an earlier life of it is refused
 test.each([
   [{ secret: 'other' }, 'does not know the secret'],
   [{ cluster: 'other' }, 'another cluster'],
-])('%o: no link', async (override, reason) => {
+])('does not link with %o', async (override, reason) => {
   await start(2, [{}, override]);
   await eventually(async () => lines.some((line) => line.includes(reason)));
   expect(hosts.map((host) => host.status().links)).toEqual([[], []]);
@@ -286,7 +286,7 @@ test('status, info and verbosity', async () => {
   expect(await a.say('HERMES VERBOSE x')).toMatch(/^-ERR/);
 });
 
-describe('what clients may say around the keys', () => {
+describe('connection and server commands', () => {
   test.each([
     ['PING', 'PONG'],
     ['PING a b', "-ERR wrong number of arguments for 'ping' command"],

@@ -1,10 +1,10 @@
 /**
- * The host of a machine: gives a protocol, which knows none of them, its sockets, clock, timers and disk.
+ * The host of a state machine, which provides it with sockets, a clock, timers and a disk.
  *
- * Each turn of the event loop is one batch. Inputs are collected while sockets are read. Then, in the check phase, the
- * time is taken once, the machine gets each input, then the due timers, and its effects leave: one write for each peer
- * and each client, one group for the disk. So after a pause of the process, everything that waited in its sockets is
- * read before any timer goes off.
+ * Each iteration of the event loop is one batch, called a turn. Inputs are collected while sockets are read. In the
+ * check phase, the clock is read once, the state machine receives each input and then the due timers, and its effects
+ * are flushed: one write per peer and client, and one group for the disk. After a process pause, everything that waited
+ * in the sockets is therefore read before any timer fires.
  */
 import { keep } from '../../base/memory.ts';
 import { failure } from '../protocols/results.ts';
@@ -37,14 +37,14 @@ import { ProcessStatus, type ReplicaStatus } from './status.ts';
 import { Storage } from './storage.ts';
 import { Timers } from './timers.ts';
 
-/** The deadline of a request is set when its turn comes. */
+/** The deadline of a request is set when it is dequeued. */
 type QueuedInput = Input<unknown, unknown> & { deadlineUs?: number };
 
 export class ReplicaHost implements Effects<unknown, unknown>, Replica {
   readonly #options: HostOptions;
   readonly #protocol: Protocol;
   readonly #log: Log;
-  /** `performance.now()` reads the monotonic clock anew at each call (46 ns). */
+  /** `performance.now()` reads the monotonic clock on every call, which takes 46 ns. */
   readonly #clock = new Clock(() => performance.now() * 1000, 0, Date.now);
   readonly #faults: FaultPoints | undefined;
   readonly #timers = new Timers();
@@ -59,14 +59,14 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
   #storage!: Storage;
   #state: unknown;
   #diskError: Error | undefined;
-  /** Planted bug M34: a step gets the time of the turn before, which is older than its input. */
+  /** For bug M34: the time at the end of the previous turn, which is older than the step's input. */
   #cachedUs: number | undefined;
   #self: NodeRef;
   #nowUs = 0;
   #inputs: QueuedInput[] = [];
   #awake = false;
   #phase: 'starting' | 'running' | 'reborn' | 'stopped' = 'starting';
-  /** Undefined: no trace is written, and steps cost nothing more. */
+  /** The active trace, or undefined if tracing is off, in which case it adds no overhead. */
   #traced: ReplicaTrace | undefined;
 
   private constructor(options: HostOptions) {
@@ -103,7 +103,9 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
     });
   }
 
-  /** Opens disk and sockets and boots the machine. Throws a `UserError` for what the user can mend. */
+  /**
+   * Opens the disk and sockets and boots the state machine. Throws a `UserError` for problems that the user can fix.
+   */
   static async start(options: HostOptions): Promise<ReplicaHost> {
     const host = new ReplicaHost(options);
     try {
@@ -115,7 +117,7 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
     return host;
   }
 
-  /** Stops listening, closes all connections, brings the log to the disk. */
+  /** Stops listening, closes all connections and syncs the log. */
   async stop(): Promise<void> {
     this.#phase = 'stopped';
     this.#alarm.clear();
@@ -123,11 +125,11 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
     this.#process.close();
     this.#endTrace();
     await Promise.all([this.#links.close(), this.#clients.close()]);
-    // Absent when the log could not even be opened.
+    // The storage is absent if the log could not be opened.
     await (this.#storage as Storage | undefined)?.close();
   }
 
-  // --- what clients ask of the host -------------------------------------------------------------
+  // --- client-facing interface ------------------------------------------------------------------
 
   get port(): number | undefined {
     return this.#clients.port;
@@ -183,12 +185,12 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
     this.#log.verbosity = verbosity;
   }
 
-  /** Begins or ends the trace, and returns its file. Throws errors of the file system. */
+  /** Starts or stops tracing and returns the path of the trace file. Throws file system errors. */
   setTrace(on: boolean): string {
     const path = this.#options.tracePath ?? join(this.#options.dataDir, 'trace.jsonl');
     if (on && this.#traced === undefined) {
       this.#openTrace(path);
-      // A node that is being reborn begins its trace when it boots.
+      // A node between incarnations starts its trace when it boots.
       if (this.#phase === 'running') this.#traceFromHere();
     }
     if (!on) this.#endTrace();
@@ -207,9 +209,9 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
     return reply;
   }
 
-  // --- what the machine asks of the host --------------------------------------------------------
+  // --- effects of the state machine -------------------------------------------------------------
 
-  /** True: the machine need not build events, except those that are always logged. */
+  /** Whether the state machine may skip events other than those that are always logged. */
   get quiet(): boolean {
     return this.#log.verbosity === 0 && this.#traced === undefined;
   }
@@ -280,17 +282,17 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
       log: this.#options.records,
     });
     this.#storage = storage;
-    if (cutBytes > 0) this.#log.warn('cut a torn end off the log', { bytes: cutBytes });
+    if (cutBytes > 0) this.#log.warn('truncated a torn log tail', { bytes: cutBytes });
     if (this.#options.tracePath !== undefined) this.#openTrace(this.#options.tracePath);
     this.#boot(records);
-    // Links come last: no message has left before everything else works.
+    // Links are opened last so that no message is sent before everything else has started.
     if (listen !== undefined) await this.#clients.listen(listen);
     if (socket !== undefined) await this.#clients.listenOnSocket(socket, listener);
     if (this.#self.inc === FIRST_INCARNATION) await this.#endFirstBoot();
     await this.#links.open();
   }
 
-  /** Stores the identity of this node, once its first record is on disk: see `identity.ts`. */
+  /** Stores this node's identity once its first record is durable (see `identity.ts`). */
   async #endFirstBoot(): Promise<void> {
     await this.#storage.reload();
     if (this.#diskError !== undefined) throw this.#diskError;
@@ -314,7 +316,7 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
 
   #openTrace(path: string): void {
     this.#traced = new ReplicaTrace(this.#protocol, this.#self.id, path, (why) => {
-      this.#log.warn('the trace ends', { path, why });
+      this.#log.warn('tracing stopped', { path, why });
       this.#traced = undefined;
     });
   }
@@ -329,7 +331,7 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
     });
   }
 
-  /** Begins a trace in mid-life, from the present state. */
+  /** Starts a trace in the middle of an incarnation, from the current state. */
   #traceFromHere(): void {
     this.#traceLife({ state: this.#protocol.machine.save(this.#state) });
     this.#traced?.machine.end(this.#state);
@@ -377,7 +379,7 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
     if (!this.#awake) this.#wake();
   }
 
-  /** Asks for a turn, in the check phase, after the sockets have been read. */
+  /** Schedules a turn in the check phase, after the sockets have been read. */
   #wake(): void {
     if (this.#awake) return;
     this.#awake = true;
@@ -424,8 +426,8 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
     const record = this.#bytes.readRecord(bytes);
     if (record !== undefined) return record;
     throw new UserError(
-      `the log in ${this.#options.dataDir} holds records that ${this.#protocol.name} does not know`,
-      'It was written by another protocol or version: give another folder with --data.',
+      `the log in ${this.#options.dataDir} contains records that are not valid for ${this.#protocol.name}`,
+      'It was written by another protocol or version. Choose another directory with --data.',
     );
   }
 
@@ -440,9 +442,9 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
   }
 
   /**
-   * The node was removed from the view. Operations under way are answered as unknown, a higher incarnation is stored,
-   * all links are closed, and the machine boots again from its log. It gets the unanswered commands of administrators
-   * once more.
+   * Starts a new incarnation after removal from the view. In-flight operations fail as indeterminate, a higher
+   * incarnation is stored, all links are closed, and the state machine boots from its log. Pending admin commands are
+   * resubmitted.
    */
   async #beReborn(): Promise<void> {
     this.#timers.clear();
@@ -460,7 +462,7 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
       (input) => input.kind === 'request' || input.kind === 'gone',
     );
     this.#links.reidentify(this.#self);
-    this.#log.info('born anew', { incarnation });
+    this.#log.info('new incarnation', { incarnation });
     this.#boot(records, this.#state);
     for (const [id, command] of this.#admins.waiting) this.#put({ kind: 'admin', id, command });
   }

@@ -1,4 +1,4 @@
-/** Every log keeps what a replica needs of it, whatever it is made of. */
+/** The contract that every `ReplicaLog` implementation must satisfy. */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -25,7 +25,7 @@ const MAKE: Readonly<Record<string, () => Promise<ReplicaLog>>> = {
 };
 
 describe.each(Object.entries(MAKE))('a log in %s', (_, make) => {
-  test('gives back what was appended, in order, with the number of the last', async () => {
+  test('returns the appended records in order, with the last position', async () => {
     const log = await make();
     expect(await log.read()).toMatchObject({ records: [], last: 0 });
     await log.append({ records: bytes('a', ''), last: 2 });
@@ -38,7 +38,7 @@ describe.each(Object.entries(MAKE))('a log in %s', (_, make) => {
     await log.close();
   });
 
-  test('has a group in the place of all before it', async () => {
+  test('replaces all earlier records with a group', async () => {
     const log = await make();
     await log.read();
     await log.append({ records: bytes('a', 'b'), last: 2 });
@@ -50,7 +50,7 @@ describe.each(Object.entries(MAKE))('a log in %s', (_, make) => {
     await log.close();
   });
 
-  test('is what a replica keeps its records in', async () => {
+  test('works as the storage of a replica', async () => {
     const log = await make();
     const durable: number[] = [];
     const onFailure = (error: Error): never => expect.fail(error.message);
@@ -58,7 +58,7 @@ describe.each(Object.entries(MAKE))('a log in %s', (_, make) => {
     const { storage } = await Storage.open('nowhere', options);
     const record = Buffer.from('one');
     storage.append(record);
-    // Whoever appends uses its bytes again.
+    // The caller reuses its buffer after appending.
     record.fill('!');
     storage.append(Buffer.from('two'));
     expect((await storage.reload()).map(String)).toEqual(['one', 'two']);

@@ -1,37 +1,37 @@
-/** The log of a replica's records: a file, memory, or a user's own. */
+/** The storage interface for a replica's records, implemented by a file, by memory or by the user. */
 
-/** Records that are written together: after a crash all of them are there, or none. */
+/** Records that are written atomically: after a crash, either all of them or none are present. */
 export interface LogGroup {
-  /** Copies, which the log may keep. Empty where the write itself is only a test of the log. */
+  /** Copies of the records, which the log may retain. The array is empty if the write only probes the log. */
   readonly records: readonly Uint8Array[];
-  /** Number of the last record; a log may store it, and give it back from `read`. */
+  /** The position of the last record. A log may store it and return it from `read`. */
   readonly last: number;
 }
 
 /** The content of a log. */
 export interface LogRecords {
   readonly records: readonly Uint8Array[];
-  /** `last` of the last group. Default: the number of records. */
+  /** The `last` of the last group. The default is the number of records. */
   readonly last?: number;
-  /** Bytes of an incomplete group, which was removed. */
+  /** The number of bytes of an incomplete group that were truncated. */
   readonly cutBytes?: number;
 }
 
 /**
- * The log of one replica. Its calls never overlap. The records must be as durable as the replica is to be when `append`
- * or `replace` resolves: the replica then tells others that it has them. If a call rejects the replica ends, since the
- * content of the log is then unknown.
+ * The log of one replica. Calls never overlap. When `append` or `replace` resolves, the records must be durable,
+ * because the replica then acknowledges them to others. If a call rejects, the replica stops, since the log's contents
+ * are then unknown.
  */
 export interface ReplicaLog {
-  /** All records, in order. Called first, and again when a replica is reborn in the same process. */
+  /** Returns all records in order. It is called first, and again when a new incarnation starts in the same process. */
   read(): Promise<LogRecords>;
   append(group: LogGroup): Promise<void>;
-  /** Replaces all earlier records by this group. A crash leaves either the old ones or the new, complete. */
+  /** Atomically replaces all earlier records with this group. */
   replace(group: LogGroup): Promise<void>;
   close(): Promise<void>;
 }
 
-/** A log in memory, which is lost when the process ends. */
+/** Creates an in-memory log, which is lost when the process exits. */
 export function memoryLog(): ReplicaLog {
   let groups: LogGroup[] = [];
   return {

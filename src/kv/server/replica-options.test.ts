@@ -16,7 +16,7 @@ const file = (name: string, text: string): string => {
 };
 
 describe('options', () => {
-  test('have defaults for one machine', () => {
+  test('default to a single-host setup', () => {
     expect(parse('--id 2 --data d --peers 1=127.0.0.1:7201,3=localhost:7203')).toMatchObject({
       id: 1,
       cluster: 'hermes',
@@ -35,7 +35,7 @@ describe('options', () => {
     });
   });
 
-  test('come from a file with the same names; flags win', () => {
+  test('are read from a configuration file, which flags override', () => {
     const config = file(
       'n1.json',
       JSON.stringify({
@@ -60,25 +60,25 @@ describe('options', () => {
     });
   });
 
-  test('the acceptors are the nodes of the start, all of them known', () => {
+  test('require every acceptor to be a known node', () => {
     const newcomer = '--id 4 --data d --peers 1=127.0.0.1:1,2=127.0.0.1:2,3=127.0.0.1:3';
     expect(parse(`${newcomer} --acceptors 3,1,2`).acceptors).toEqual([0, 1, 2]);
     expect(() => parse(`${newcomer} --acceptors 1,5`)).toThrow(/names n5, which is neither/);
     expect(() => parse(`${newcomer} --acceptors ,`)).toThrow(/at least one/);
   });
 
-  test('know a planted bug by name and by number', () => {
+  test('accept a bug by name or by number', () => {
     expect(parse('--id 1 --data d --bug M2,no-tie-break').bugs).toEqual(
       new Set(['read-while-invalid', 'no-tie-break']),
     );
   });
 
-  test('count -v', () => {
+  test('count repeated -v flags', () => {
     expect(parse('--id 1 --data d -v').verbosity).toBe(1);
     expect(parse('--id 1 --data d -vv').verbosity).toBe(2);
   });
 
-  test('take the secret from a file or the environment', () => {
+  test('read the secret from a file or the environment', () => {
     const open = '--id 1 --data d --peers 2=10.0.0.2:7202 --peer-listen 10.0.0.1:7201';
     expect(parse(`${open} --secret-file ${file('secret', 'word\n')}`).secret).toBe('word');
     expect(parse(open, { HERMES_SECRET: 'word' }).secret).toBe('word');
@@ -108,7 +108,7 @@ describe('options', () => {
     [`--config ${dir}/absent.json`, 'ENOENT'],
     [`--config ${file('bad.json', '[]')}`, 'not a JSON object'],
     [`--config ${file('typo.json', '{"idd":1}')}`, 'there is no flag "idd"'],
-  ])('%s is refused in a sentence', (line, message) => {
+  ])('reject %s with a one-sentence error', (line, message) => {
     expect(() => parse(line)).toThrow(UserError);
     expect(() => parse(line)).toThrow(message);
   });

@@ -1,6 +1,6 @@
 /**
- * The options of a replica, from flags, else a configuration file, else defaults. They are checked together
- * before anything is opened. Each error is one sentence (`UserError`).
+ * The options of a replica, from flags, a configuration file or defaults, in that order of precedence. They are
+ * validated before anything is opened, and each problem is reported as a one-sentence `UserError`.
  */
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
@@ -25,24 +25,24 @@ export interface ReplicaOptions extends Omit<
   readonly dropRoot: boolean;
   readonly seed: number | undefined;
   readonly verbosity: Verbosity;
-  /** The secret; not used if it comes from stdin. */
+  /** The cluster secret. It is ignored if `secretFromStdin` is set. */
   readonly secret: string;
   readonly secretFromStdin: boolean;
 }
 
-/** Values by flag name, all as text. */
+/** The raw values by flag name. */
 type Values = ReadonlyMap<string, string>;
 
 /**
- * Secret of replicas on one machine that were given none: it keeps out other programs that connect by mistake, not
- * people. Any address beyond loopback needs a real secret.
+ * The default secret for replicas on one host. It keeps out programs that connect by mistake, not attackers, so any
+ * address other than loopback requires a real secret.
  */
 export const LOOPBACK_SECRET = 'hermes on loopback';
 
 const BASE_CLIENT_PORT = 7400;
 const BASE_PEER_PORT = 7500;
 
-/** Reads the arguments of a replica process (without node and script). Throws a `UserError`. */
+/** Parses the arguments of a replica process, excluding `node` and the script. Throws a `UserError`. */
 export function parseReplicaArgs(
   argv: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
@@ -71,14 +71,14 @@ function readFlags(argv: readonly string[]): Values {
   } catch (error) {
     throw new UserError(
       (error as Error).message.split('. ')[0] as string,
-      'hermes replica --help lists the flags.',
+      'Run hermes replica --help to list the flags.',
     );
   }
 }
 
 function readConfig(file: string): Values {
   const wrong = (what: string): UserError =>
-    new UserError(`${file}: ${what}`, 'It is one JSON object with the names of the flags.');
+    new UserError(`${file}: ${what}`, 'Expected a JSON object whose keys are flag names.');
   let document: unknown;
   try {
     document = JSON.parse(readFileSync(file, 'utf8'));
@@ -90,13 +90,13 @@ function readConfig(file: string): Values {
   return new Map(
     Object.entries(document).map(([name, value]) => {
       if (!REPLICA_FLAGS.some((flag) => flag.name === name) || name === 'config')
-        throw wrong(`there is no flag "${name}"`);
+        throw wrong(`unknown flag "${name}"`);
       return [name, textOf(value as unknown)];
     }),
   );
 }
 
-/** A value of the file in the form of its flag: lists with commas, objects as `name=value`. */
+/** Converts a JSON value to flag syntax: arrays are joined with commas, and objects become `name=value` pairs. */
 function textOf(value: unknown): string {
   if (Array.isArray(value)) return value.map(String).join(',');
   if (typeof value === 'object' && value !== null)
@@ -161,7 +161,7 @@ function required(values: Values, name: string): string {
   const value = values.get(name);
   if (value === undefined || value === '')
     throw new UserError(
-      `--${name} is missing`,
+      `--${name} is required`,
       'For example: hermes replica --id 1 --peers 2=127.0.0.1:7502,3=127.0.0.1:7503 --data ./n1 --bootstrap',
     );
   return value;
@@ -179,22 +179,24 @@ function verbosityOf(text: string | undefined): number {
 function numberOf(text: string, flag: string, least: number, most: number): number {
   const value = text.trim() === '' ? Number.NaN : Number(text);
   if (!(value >= least && value <= most))
-    throw new UserError(`${flag} takes a number from ${least} to ${most}, not "${text}"`);
+    throw new UserError(`invalid ${flag} "${text}": expected a number from ${least} to ${most}`);
   return value;
 }
 
 function idOf(text: string, flag: string): NodeId {
   const number = numberOf(text, flag, 1, MAX_NODES);
-  if (!Number.isInteger(number)) throw new UserError(`${flag} takes a whole number, not "${text}"`);
+  if (!Number.isInteger(number))
+    throw new UserError(`invalid ${flag} "${text}": expected an integer`);
   return number - 1;
 }
 
-/** Reads `HOST:PORT`, `[::1]:PORT`, or a port alone, which is on loopback. */
+/** Parses `HOST:PORT`, `[::1]:PORT`, or a bare port on the loopback address. */
 function hostPort(text: string, flag: string): HostPort {
   const [, bracketed, plain, digits] =
     /^(?:(?:\[([^\]]+)\]|([^:[\]]+)):)?(\d{1,5})$/.exec(text.trim()) ?? [];
   const port = Number(digits ?? Number.NaN);
-  if (!(port >= 0 && port <= 65_535)) throw new UserError(`${flag} takes HOST:PORT, not "${text}"`);
+  if (!(port >= 0 && port <= 65_535))
+    throw new UserError(`invalid ${flag} "${text}": expected HOST:PORT`);
   return { host: bracketed ?? plain ?? '127.0.0.1', port };
 }
 
@@ -202,10 +204,11 @@ function peersOf(text: string, self: NodeId): Map<NodeId, HostPort> {
   const peers = new Map<NodeId, HostPort>();
   for (const part of text.split(',').filter((p) => p.trim() !== '')) {
     const equals = part.indexOf('=');
-    if (equals < 0) throw new UserError(`--peers takes NUMBER=HOST:PORT, not "${part}"`);
+    if (equals < 0)
+      throw new UserError(`invalid --peers entry "${part}": expected NUMBER=HOST:PORT`);
     const id = idOf(part.slice(0, equals), '--peers');
-    if (id === self) throw new UserError(`--peers names ${nodeName(id)}, which is this replica`);
-    if (peers.has(id)) throw new UserError(`--peers names ${nodeName(id)} twice`);
+    if (id === self) throw new UserError(`--peers lists ${nodeName(id)}, which is this replica`);
+    if (peers.has(id)) throw new UserError(`--peers lists ${nodeName(id)} twice`);
     peers.set(id, hostPort(part.slice(equals + 1), '--peers'));
   }
   return peers;
@@ -213,19 +216,21 @@ function peersOf(text: string, self: NodeId): Map<NodeId, HostPort> {
 
 function acceptorsOf(text: string | undefined, known: readonly NodeId[]): NodeId[] {
   const ids = text === undefined ? known : words(text).map((word) => idOf(word, '--acceptors'));
-  if (ids.length === 0) throw new UserError('--acceptors takes numbers of replicas, at least one');
+  if (ids.length === 0) throw new UserError('--acceptors requires at least one replica id');
   const stranger = ids.find((id) => !known.includes(id));
   if (stranger !== undefined)
     throw new UserError(
-      `--acceptors names ${nodeName(stranger)}, which is neither this replica nor among --peers`,
-      `Give its address with --peers ${stranger + 1}=HOST:PORT.`,
+      `--acceptors lists ${nodeName(stranger)}, which is neither this replica nor in --peers`,
+      `Add its address with --peers ${stranger + 1}=HOST:PORT.`,
     );
   return [...new Set(ids)].toSorted((a, b) => a - b);
 }
 
 function clusterOf(name: string): string {
   if (!/^[!-~]{1,128}$/.test(name))
-    throw new UserError('--cluster takes up to 128 letters, digits and signs, without blanks');
+    throw new UserError(
+      'invalid --cluster: expected up to 128 printable ASCII characters without spaces',
+    );
   return name;
 }
 
@@ -233,8 +238,8 @@ function protocolOf(name: string): Protocol {
   const protocol = loadProtocol(name);
   if (protocol === undefined)
     throw new UserError(
-      `there is no protocol "${name}"`,
-      `There are: ${PROTOCOL_NAMES.join(', ')}.`,
+      `unknown protocol "${name}"`,
+      `Available protocols: ${PROTOCOL_NAMES.join(', ')}.`,
     );
   return protocol;
 }
@@ -243,7 +248,7 @@ function modeNamed(protocol: Protocol, name: string | undefined): string | undef
   if (modeOf(protocol, name) !== undefined) return name;
   throw new UserError(
     `${protocol.name} has no mode "${name}"`,
-    `It has: ${protocol.modes.map((mode) => mode.name).join(', ')}.`,
+    `Available modes: ${protocol.modes.map((mode) => mode.name).join(', ')}.`,
   );
 }
 
@@ -262,7 +267,7 @@ function protocolOptions(
       if (known === undefined)
         throw new UserError(
           `${protocol.name} has no option "${name}"`,
-          `It has: ${Object.keys(protocol.options).join(', ')}.`,
+          `Available options: ${Object.keys(protocol.options).join(', ')}.`,
         );
       return [name, optionValue(name, value, typeof known.default === 'number')];
     }),
@@ -273,7 +278,7 @@ function optionValue(name: string, text: string, isNumber: boolean): boolean | n
   if (isNumber) return numberOf(text, `--option ${name}`, 0, Number.MAX_SAFE_INTEGER);
   if (/^(on|true|yes|1)$/i.test(text)) return true;
   if (/^(off|false|no|0)$/i.test(text)) return false;
-  throw new UserError(`--option ${name} is on or off, not "${text}"`);
+  throw new UserError(`invalid --option ${name}=${text}: expected on or off`);
 }
 
 function words(text: string | undefined): string[] {
@@ -295,8 +300,8 @@ function secretOf(
     throw new UserError(`cannot read the secret: ${(error as Error).message}`);
   }
   throw new UserError(
-    `${file} holds no secret`,
-    'Its first line has to be the secret of the cluster.',
+    `${file} does not contain a secret`,
+    'Its first line must be the cluster secret.',
   );
 }
 
@@ -304,7 +309,7 @@ function demandLoopback(addresses: readonly HostPort[]): void {
   const open = addresses.find(({ host }) => !isLoopback(host));
   if (open !== undefined)
     throw new UserError(
-      `${open.host} is not this machine, and there is no secret by which replicas know each other`,
-      'Give one with --secret-file or HERMES_SECRET, the same to all replicas.',
+      `${open.host} is not a loopback address, so the replicas need a secret to authenticate each other`,
+      'Give all replicas the same secret with --secret-file or HERMES_SECRET.',
     );
 }

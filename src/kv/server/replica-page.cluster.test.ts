@@ -1,4 +1,4 @@
-/** Runs the commands of `docs/guides/replica.md` exactly as they stand there, a process per terminal. */
+/** Runs the commands of the replica documentation verbatim, with one process per terminal. */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
@@ -25,7 +25,7 @@ const possible =
     () => false,
   ));
 
-/** The project's Node first, as npm scripts have it. */
+/** Put the project's Node.js first on the path, as npm scripts do. */
 const env = { ...process.env, PATH: `${repo}node_modules/.bin:${process.env['PATH']}` };
 const terminals = new Map<number, ChildProcess>();
 
@@ -33,7 +33,7 @@ async function leave(terminal: number): Promise<void> {
   const child = terminals.get(terminal);
   if (child === undefined || child.exitCode !== null) return;
   const ended = once(child, 'close');
-  // As Ctrl-C does: to all that runs in the terminal.
+  // Like Ctrl-C, signal the terminal's whole process group.
   process.kill(-(child.pid as number), 'SIGINT');
   await ended;
 }
@@ -43,12 +43,12 @@ afterAll(async () => {
   rmSync('/tmp/hermes-by-hand', { recursive: true, force: true });
 });
 
-test('the page has its terminals', () => {
+test('the page has a code block for each terminal', () => {
   expect(blocks.map((b) => b.terminal)).toEqual([1, 2, 3, 4, 4, 4, 4, 3, 4]);
 });
 
 test.skipIf(!possible)(
-  'the documented commands do what the page says',
+  'the documented commands produce the documented output',
   async () => {
     rmSync('/tmp/hermes-by-hand', { recursive: true, force: true });
     for (const { terminal, command, shows } of blocks) {

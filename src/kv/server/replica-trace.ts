@@ -1,7 +1,7 @@
 /**
- * The trace of a replica: the inputs and effects of its machine, as lines of a file. They are collected for one turn
- * of the event loop and then written, so that a kill loses no step that other nodes have heard of. At the size limit,
- * or if the disk refuses, the trace ends but the replica goes on.
+ * Writes the inputs and effects of a replica's state machine to a trace file. Lines are written at the end of each
+ * turn, so a kill loses no step whose messages other nodes have received. If the size limit is reached or a write
+ * fails, tracing stops but the replica continues.
  */
 import { closeSync, fstatSync, openSync, writeSync } from 'node:fs';
 import type { NodeId } from '../../base/operation.ts';
@@ -9,11 +9,11 @@ import { UserError } from '../../base/user-error.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { MachineTrace } from '../trace/machine-trace.ts';
 
-/** Largest size of a trace, in bytes. */
+/** The maximum size of a trace, in bytes. */
 const MOST_BYTES = 512 * 1024 * 1024;
 
 export class ReplicaTrace {
-  /** Gets all inputs and effects of the machine. */
+  /** Receives all inputs and effects of the state machine. */
   readonly machine: MachineTrace;
   readonly #fd: number;
   readonly #onEnd: (why: string) => void;
@@ -22,14 +22,14 @@ export class ReplicaTrace {
   #open = true;
 
   /**
-   * Appends to the file of an earlier life. Throws a `UserError` if it cannot be written. `onEnd`: told that the file
-   * cannot grow any more, and why.
+   * Appends to the trace of any earlier incarnation. Throws a `UserError` if the file cannot be opened. `onEnd`
+   * receives the reason when tracing has to stop.
    */
   constructor(protocol: Protocol, node: NodeId, path: string, onEnd: (why: string) => void) {
     this.#onEnd = onEnd;
     this.#fd = openForTrace(path);
     this.#bytes = fstatSync(this.#fd).size;
-    // An earlier life may have been killed in the middle of its last line.
+    // An earlier incarnation may have been killed in the middle of its last line.
     if (this.#bytes > 0) this.#lines = '\n';
     this.machine = new MachineTrace({
       protocol,
@@ -51,7 +51,7 @@ export class ReplicaTrace {
       return;
     }
     this.#bytes += lines.length;
-    if (this.#bytes > MOST_BYTES) this.#end(`${MOST_BYTES} bytes are enough`);
+    if (this.#bytes > MOST_BYTES) this.#end(`reached the size limit of ${MOST_BYTES} bytes`);
   }
 
   close(): void {
@@ -74,8 +74,8 @@ export function openForTrace(path: string): number {
     return openSync(path, 'a', 0o600);
   } catch (error) {
     throw new UserError(
-      `no trace can be written: ${(error as Error).message}`,
-      'Give another file with --trace.',
+      `cannot write the trace: ${(error as Error).message}`,
+      'Choose another file with --trace.',
     );
   }
 }

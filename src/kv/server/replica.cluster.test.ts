@@ -29,7 +29,7 @@ const three = (trio: { nodes: readonly TestReplica[] }): [TestReplica, TestRepli
 
 describe('starting and stopping', () => {
   test.runIf(process.platform === 'linux' && process.getuid?.() === 0)(
-    'with --drop-root a replica is nobody, and still serves, traces and restarts in a private directory',
+    'with --drop-root, runs as nobody and still serves, traces and restarts in a private directory',
     async () => {
       const trace = join(dir, 'trace.jsonl');
       await using trio = await startReplicas(1, ['--drop-root', '--trace', trace]);
@@ -50,7 +50,7 @@ describe('starting and stopping', () => {
     },
   );
 
-  test('SIGTERM, SIGINT and the end of stdin are clean ends', async () => {
+  test('exits cleanly on SIGTERM, SIGINT and the end of stdin', async () => {
     await using trio = await startReplicas(3);
     const [n1, n2] = three(trio);
     n1.kill('SIGTERM');
@@ -65,7 +65,7 @@ describe('starting and stopping', () => {
     expect(stderr).not.toContain('word');
   });
 
-  test('a taken port is one sentence and 254; the same command works once it is free', async () => {
+  test('exits with 254 and one sentence when a port is in use, and starts once it is free', async () => {
     const [port] = await freePorts('127.0.0.1', 1);
     const taken = createServer().listen(port, '127.0.0.1');
     const args = [
@@ -90,7 +90,7 @@ describe('starting and stopping', () => {
     });
   });
 
-  test('what cannot be is told in one sentence: folder, flags, damaged log', async () => {
+  test('reports an invalid directory, invalid flags or a corrupt log in one sentence', async () => {
     writeFileSync(join(dir, 'file'), '');
     const cases: [string[], string][] = [
       [['--id', '1', '--data', join(dir, 'file', 'x')], 'cannot write to the data folder'],
@@ -110,7 +110,7 @@ describe('starting and stopping', () => {
     }
   });
 
-  test('two processes on one data folder: the second is told who has it', async () => {
+  test('tells a second process which process has locked the data directory', async () => {
     await using trio = await startReplicas(1);
     const [n1] = three(trio);
     const { code, stderr } = await runToEnd([
@@ -127,8 +127,8 @@ describe('starting and stopping', () => {
   });
 });
 
-test('a replica that was started again refuses everything until it has rejoined with all that was written', async () => {
-  // Rejoining takes five seconds at this scale: time to look.
+test('a restarted replica rejects all requests until it has rejoined with all data', async () => {
+  // Rejoining takes five seconds at this scale, which leaves time to inspect the node.
   await using trio = await startReplicas(3, ['--time-scale', '5']);
   const [n1, , n3] = three(trio);
   await using before = await Connection.open(n1.port);
@@ -161,7 +161,7 @@ test('a replica that was started again refuses everything until it has rejoined 
     expect(await after.say(line), line).toMatch(/^-NOTMEMBER /);
   }
   expect(await after.say('PING')).toBe('PONG');
-  // The others go on without it as soon as they have agreed on that.
+  // The others continue without it as soon as they agree on its removal.
   expect(await before.say('GET k')).toBe('old');
   await eventually(async () => (await before.say('SET k newer')) === 'OK');
   expect(await after.say('GET k')).toMatch(/^-(NOTMEMBER|NOTSERVING) /);
@@ -171,7 +171,7 @@ test('a replica that was started again refuses everything until it has rejoined 
   expect(members.map((ref) => ref.inc > 1)).toEqual([false, false, true]);
 }, 60_000);
 
-test('an operation that cannot complete is told its end at the deadline', async () => {
+test('an operation that cannot complete fails at its deadline', async () => {
   await using trio = await startReplicas(3, ['--op-timeout-ms', '300', '--time-scale', '5']);
   const [n1, , n3] = three(trio);
   await using client = await Connection.open(n1.socket);
@@ -185,7 +185,7 @@ test('an operation that cannot complete is told its end at the deadline', async 
 });
 
 describe('links', () => {
-  test('garbage and strangers at the peer port are one line each, and nothing else', async () => {
+  test('invalid data and unauthenticated peers cause one log line each and nothing else', async () => {
     await using trio = await startReplicas(3, ['--time-scale', '5']);
     const [n1] = three(trio);
     const before = n1.log().length;
@@ -209,7 +209,7 @@ describe('links', () => {
     expect(await client.say('SET k 1')).toBe('OK');
   });
 
-  test('another secret, another cluster: no link', async () => {
+  test('are not established with a different secret or cluster name', async () => {
     await using trio = await startReplicas(2);
     const [n1] = three(trio);
     writeFileSync(join(dir, 'secret'), 'another\n');
@@ -236,7 +236,7 @@ describe('links', () => {
     ]);
   }, 120_000);
 
-  test('that are cut, or fall silent, are made anew, and nothing is lost', async () => {
+  test('are re-established without data loss after they are closed or stalled', async () => {
     await using pipe = await Pipe.open();
     await using trio = await startReplicas(3, ['-v'], (from, to, port) =>
       from === 1 && to === 0 ? pipe.to(port) : port,
@@ -246,12 +246,12 @@ describe('links', () => {
     for (let i = 0; i < 10; i++) {
       pipe.cut();
       expect(await client.say(`SET k ${i}`)).toBe('OK');
-      // A link that holds for a while is dialled again at once: no time for suspicion.
+      // A link that has been up for a while is redialled immediately, before any suspicion arises.
       await pause(300);
     }
     pipe.hold();
     const written = client.say('SET k held');
-    // Whoever notices first closes; the other side hears that.
+    // The side that notices first closes the connection, and the other side sees it close.
     await eventually(async () => [n1, n2].some((n) => n.stderr().includes('"link silent"')));
     pipe.letGo();
     const answer = await written;
@@ -262,7 +262,7 @@ describe('links', () => {
     expect((await status(n2)).counters['linksMade']).toBeGreaterThan(3);
   });
 
-  test('a replica that stood still reads what came before it judges the others silent', async () => {
+  test('a paused replica reads pending data before it considers its peers silent', async () => {
     await using trio = await startReplicas(3, ['-v', '--time-scale', '5']);
     const [n1, n2] = three(trio);
     n1.kill('SIGSTOP');
@@ -270,14 +270,14 @@ describe('links', () => {
     n1.kill('SIGCONT');
     await using client = await Connection.open(n1.port);
     expect(await client.say('SET k 1')).toBe('OK');
-    // Silence is 2 s at this scale, and the stop was shorter: nobody gave up anybody.
+    // The silence timeout is 2 s at this scale and the pause was shorter, so no link was closed.
     expect([n1, n2].flatMap((n) => n.log()).filter((line) => line.event === 'link silent')).toEqual(
       [],
     );
   });
 });
 
-test('every message is logged at -vv, and as soon as it is asked for', async () => {
+test('logs every message at -vv, and after HERMES VERBOSE 2', async () => {
   await using trio = await startReplicas(2);
   const [n1] = three(trio);
   await using client = await Connection.open(n1.port);

@@ -1,4 +1,4 @@
-/** Replicas as real processes for tests, and a plain RESP connection to talk to them. */
+/** Test helpers that run replicas as real processes and talk to them over a plain RESP connection. */
 import { freePorts } from '../../harness/cluster/testbed/ports.ts';
 import { utf8Text } from '../../base/encodings.ts';
 import { spawn } from 'node:child_process';
@@ -19,25 +19,25 @@ export interface TestReplica {
   readonly socket: string;
   readonly data: string;
   readonly pid: number;
-  /** Lines of the log so far. */
+  /** Returns the log lines so far. */
   log(): { event?: string; level?: string; [field: string]: unknown }[];
   stderr(): string;
   kill(signal: NodeJS.Signals): void;
   exited(): Promise<number | NodeJS.Signals>;
-  /** Starts it again after it ended. */
+  /** Restarts the replica after it has exited. */
   restart(flags?: readonly string[]): Promise<void>;
 }
 
 export interface Trio extends AsyncDisposable {
-  /** Those of the start. */
+  /** The initial members. */
   readonly nodes: readonly TestReplica[];
-  /** Starts a brand-new node; resolves when it answers. */
+  /** Starts a new node and resolves when it responds. */
   add(): Promise<TestReplica>;
 }
 
 /**
- * Runs `main.ts` with these arguments to its end. If it does not end by itself, it is ended after `enough`: by the
- * end of its stdin where that has `input`, else by SIGTERM.
+ * Runs `main.ts` with these arguments until it exits. If it is still running after `enough`, it is stopped by closing
+ * its stdin if there is `input`, and otherwise by SIGTERM.
  */
 export async function runToEnd(
   args: readonly string[],
@@ -61,8 +61,8 @@ export async function runToEnd(
 }
 
 /**
- * Starts replicas that all know each other and waits until they serve and are linked.
- * @param via where `from` finds `to`; default: its peer port
+ * Starts fully connected replicas and waits until they are linked and serving.
+ * @param via The port through which `from` reaches `to`. The default is the peer port of `to`.
  */
 export async function startReplicas(
   count: number,
@@ -81,7 +81,7 @@ export async function startReplicas(
         '--peers',
         peers.map((j) => `${j + 1}=127.0.0.1:${via(i, j, ports[count + j] as number)}`).join(','),
       ],
-      // A busy machine answers late, which is no error here.
+      // A busy machine responds slowly, which must not fail these tests.
       ...['--op-timeout-ms', '10000', ...flags],
     ];
     return replica(i, dir, ports[i] as number, ports[count + i] as number, args);
@@ -161,12 +161,12 @@ function replica(
   return self;
 }
 
-/** Waits until a replica has links to so many peers. */
+/** Waits until a replica has links to this many peers. */
 export async function linked(node: TestReplica, peers: number): Promise<void> {
   await eventually(async () => (await status(node)).links.length === peers, node.stderr);
 }
 
-/** Waits until a replica serves. */
+/** Waits until a replica is serving. */
 export async function serving(node: TestReplica): Promise<void> {
   await eventually(async () => (await status(node)).state === 'serving', node.stderr);
 }
@@ -186,7 +186,7 @@ export async function status(node: TestReplica): Promise<{
   return JSON.parse(utf8Text(reply.value)) as Awaited<ReturnType<typeof status>>;
 }
 
-/** Tries until it is true (at most 20 s); what was thrown last is told. */
+/** Retries for up to 20 s until the condition holds, and otherwise reports the last error. */
 export async function eventually(
   what: () => Promise<boolean>,
   more: () => string = () => '',
@@ -209,7 +209,7 @@ export function pause(ms: number): Promise<void> {
   });
 }
 
-/** A reply in a word: `OK`, `:1`, `nil`, `-ERR …`, `[a b]`. */
+/** Formats a reply compactly: `OK`, `:1`, `nil`, `-ERR …`, `[a b]`. */
 export function show(reply: Reply): string {
   switch (reply.type) {
     case 'simple':
@@ -234,7 +234,7 @@ export function show(reply: Reply): string {
   }
 }
 
-/** One RESP connection: requests in any number, replies in order. */
+/** A RESP connection that supports pipelining and returns replies in order. */
 export class Connection implements AsyncDisposable {
   readonly socket: Socket;
   readonly #waiting: { done: (reply: Reply) => void; failed: (error: Error) => void }[] = [];
@@ -267,7 +267,7 @@ export class Connection implements AsyncDisposable {
     return this.raw(encodeRequest(args));
   }
 
-  /** The same as text. */
+  /** Sends a command line and returns the formatted reply. */
   async say(line: string): Promise<string> {
     return show(await this.call(...line.split(' ')));
   }

@@ -1,6 +1,6 @@
 /**
- * The answer to `HERMES STATUS`: the machine's own status, and what only the host knows. `client-info.ts` has the same
- * for people and Redis tools.
+ * The response to `HERMES STATUS`, which combines the state machine's status with the host's. `client-info.ts` presents
+ * the same data for users and Redis tools.
  */
 import { readFileSync } from 'node:fs';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
@@ -9,19 +9,19 @@ import type { NodeName, NodeStatus } from '../../base/operation.ts';
 /** The version is read at load time, because a replica that has dropped root may no longer reach the file. */
 const VERSION = programVersion();
 
-/** The document of `HERMES STATUS`. */
+/** The JSON document that `HERMES STATUS` returns. */
 export interface ReplicaStatus extends NodeStatus {
   readonly name: NodeName;
   readonly protocol: string;
   readonly version: string;
   readonly pid: number;
   readonly uptimeMs: number;
-  /** Longest delay of the event loop in the last one to two seconds, ms. */
+  /** The longest event loop delay in the last one to two seconds, in ms. */
   readonly loopDelayMs: number;
-  /** Resident set, bytes. */
+  /** The resident set size, in bytes. */
   readonly memoryBytes: number;
   readonly clients: number;
-  /** Peers to which a link is up, with the round-trip time of a PING. */
+  /** The peers whose links are up, with the round-trip time of the last PING. */
   readonly links: readonly {
     readonly peer: NodeName;
     readonly incarnation: number;
@@ -29,13 +29,13 @@ export interface ReplicaStatus extends NodeStatus {
   }[];
 }
 
-/** The figures of the replica's process. */
+/** The metrics of the replica's process. */
 export class ProcessStatus {
   readonly #startMs = performance.now();
-  /** Of the event loop, in the present second. */
+  /** The event loop delays in the current second. */
   readonly #delays = monitorEventLoopDelay({ resolution: 10 });
   readonly #roll: NodeJS.Timeout;
-  /** Longest delay in the second before. */
+  /** The longest delay in the previous second. */
   #beforeMs = 0;
 
   constructor() {
@@ -66,7 +66,7 @@ export class ProcessStatus {
   }
 }
 
-/** Version in the `package.json` of this program, from sources and from `dist` alike. */
+/** Returns the version from this program's `package.json`, whether it runs from the sources or from `dist`. */
 function programVersion(): string {
   for (const up of ['../../../package.json', '../../../../package.json']) {
     try {

@@ -26,7 +26,7 @@ async function write(...groups: string[][]): Promise<void> {
   for (const group of groups) {
     for (const record of group) storage.append(Buffer.from(record));
     storage.flush();
-    // Groups are what is told apart here: one after the other.
+    // Wait for each write so that every call produces its own group.
     await storage.reload();
   }
   await storage.close();
@@ -38,8 +38,8 @@ async function read(): Promise<{ records: string[]; last: number; cutBytes: numb
   return { records: records.map(String), last: storage.lastLsn, cutBytes };
 }
 
-describe('a log', () => {
-  test('holds what was written, over any number of starts', async () => {
+describe('the log', () => {
+  test('recovers its records across any number of restarts', async () => {
     await write(['a', 'b'], ['c']);
     await write(['', 'd'.repeat(10_000)]);
     expect(await read()).toEqual({
@@ -49,7 +49,7 @@ describe('a log', () => {
     });
   });
 
-  test('cut at any byte of its last group loses that group and nothing else', async () => {
+  test('loses only its last group when that group is truncated at any byte', async () => {
     await write(['first', 'second'], ['third']);
     const whole = await readFile(log());
     const start = readLog(whole).soundBytes - (28 + 6);
@@ -65,7 +65,7 @@ describe('a log', () => {
     expect(await read()).toMatchObject({ records: ['first', 'second', 'after'], last: 3 });
   });
 
-  test('whose last group was written only in part, in any order, loses that group', async () => {
+  test('loses its last group when arbitrary parts of it were not written', async () => {
     await write(['first'], ['x'.repeat(5000)]);
     const bytes = await readFile(log());
     bytes.fill(0, bytes.length - 4096);
@@ -78,7 +78,7 @@ describe('a log', () => {
     expect(await read()).toMatchObject({ records: ['first', 'next'] });
   });
 
-  test('damaged at any byte before its last group is refused, with file and offset', async () => {
+  test('reports the file and offset of corruption at any byte before its last group', async () => {
     await write(['first'], ['second'], ['last']);
     const whole = await readFile(log());
     const second = 28 + 6;
@@ -93,7 +93,7 @@ describe('a log', () => {
     await expect(read()).rejects.toBeInstanceOf(UserError);
   });
 
-  test('of garbage alone is torn from its start', async () => {
+  test('treats a file of random bytes as a torn first group', async () => {
     await appendFile(log(), 'not a log');
     expect(await read()).toEqual({ records: [], last: 0, cutBytes: 9 });
     await truncate(log(), 0);
@@ -102,7 +102,7 @@ describe('a log', () => {
 });
 
 describe('checkpoints', () => {
-  test('stand for everything before them; positions go on', async () => {
+  test('replace all earlier records while positions keep increasing', async () => {
     await write(['a'], ['b']);
     const { storage } = await Storage.open(dir, ignore);
     storage.append(Buffer.from('dropped'));
@@ -125,7 +125,7 @@ describe('checkpoints', () => {
   });
 });
 
-/** A file whose syncs are let through, or fail, one by one. */
+/** A file whose syncs the test completes or fails one at a time. */
 function slowFile(): { file: LogFile; syncs: ((error?: Error) => void)[]; writes: number[] } {
   const syncs: ((error?: Error) => void)[] = [];
   const writes: number[] = [];
@@ -144,7 +144,7 @@ const turn = (): Promise<void> =>
   });
 
 describe('group commit', () => {
-  test('has one sync in flight; what comes meanwhile goes into the next', async () => {
+  test('keeps one sync in flight and batches concurrent appends into the next', async () => {
     const { file, syncs, writes } = slowFile();
     const durable: number[] = [];
     const { storage } = await Storage.open(dir, {
@@ -170,7 +170,7 @@ describe('group commit', () => {
     expect(storage.durableLsn).toBe(4);
   });
 
-  test('a sync that fails is told once and never tried again', async () => {
+  test('reports a failed sync once and never retries it', async () => {
     const { file, syncs } = slowFile();
     const failures: string[] = [];
     const { storage } = await Storage.open(dir, {
@@ -189,7 +189,7 @@ describe('group commit', () => {
     expect([failures, syncs.length]).toEqual([['EIO'], 1]);
   });
 
-  test('who asks what the disk does while a group fails is answered', async () => {
+  test('resolves a probe that was issued while a group was failing', async () => {
     const { file, syncs } = slowFile();
     const failures: string[] = [];
     const { storage } = await Storage.open(dir, {

@@ -1,19 +1,19 @@
 /**
- * The durable log of a replica. Appended records are written in groups, one at a time; what is appended meanwhile goes
- * into the next group, so that at most one group is unsynced. A checkpoint replaces everything before it. A failed
- * write is never repeated: the content of the disk is then unknown, and the process ends.
+ * The durable log of a replica, with group commit. One group is written at a time, and records appended meanwhile go
+ * into the next, so at most one group is unsynced. A checkpoint replaces everything before it. A failed write is never
+ * retried, because the contents of the disk are then unknown; the process exits instead.
  */
 import { FileLog, type OpenFile } from './file-log.ts';
 import type { ReplicaLog } from './replica-log.ts';
 
 export interface StorageOptions {
-  /** Called when everything up to `lsn` is on disk. */
+  /** Called when the log is durable up to `lsn`. */
   readonly onDurable: (lsn: number) => void;
-  /** Writing or syncing failed: the process has to end. */
+  /** Called when a write or sync fails, after which the process must exit. */
   readonly onFailure: (error: Error) => void;
-  /** How a file is opened for writing (default: the file system). */
+  /** Opens a file for writing. The default uses the real file system. */
   readonly openFile?: OpenFile;
-  /** Default: a file in the folder. */
+  /** The underlying log. The default is a file in the data directory. */
   readonly log?: ReplicaLog | undefined;
 }
 
@@ -23,7 +23,7 @@ export class Storage {
   #pending: Buffer[] = [];
   #last: number;
   #durable: number;
-  /** True: the pending group begins with a checkpoint and replaces everything before it. */
+  /** Whether the pending group starts with a checkpoint and so replaces the log. */
   #fresh = false;
   #busy: Promise<void> | undefined;
   #failed = false;
@@ -36,7 +36,7 @@ export class Storage {
     this.#options = options;
   }
 
-  /** Opens and reads the log of a replica, by default the one in that folder. Throws errors of the log. */
+  /** Opens and reads a replica's log, by default the one in `dir`. Errors from the log are propagated. */
   static async open(
     dir: string,
     options: StorageOptions,
@@ -50,25 +50,25 @@ export class Storage {
     return this.#durable;
   }
 
-  /** Position of the last record appended. */
+  /** The position of the last appended record. */
   get lastLsn(): number {
     return this.#last;
   }
 
-  /** Appends the bytes of a record (copied) and returns its position. Nothing is written yet. */
+  /** Buffers a copy of a record and returns its position. Nothing is written until `flush`. */
   append(record: Uint8Array): number {
     this.#pending.push(Buffer.from(record));
     return ++this.#last;
   }
 
-  /** Replaces everything appended so far by these records; returns their position. */
+  /** Replaces everything appended so far with these records, and returns their position. */
   checkpoint(records: Iterable<Uint8Array>): number {
     this.#pending = Array.from(records, (record) => Buffer.from(record));
     this.#fresh = true;
     return ++this.#last;
   }
 
-  /** Writes pending records. If a group is under way, they follow it by themselves. */
+  /** Starts writing the pending records. If a group is in progress, they are written automatically after it. */
   flush(): void {
     if (this.#busy === undefined && this.#last > this.#durable) void this.#begin();
   }
@@ -83,7 +83,7 @@ export class Storage {
     await this.#busy;
   }
 
-  /** Writes and syncs a group, even an empty one, so that a fault of the disk has its effect. */
+  /** Writes and syncs a group, even an empty one, to trigger an injected disk fault. */
   async probe(): Promise<void> {
     while (this.#busy !== undefined) {
       await this.#busy;
@@ -91,14 +91,14 @@ export class Storage {
     await this.#begin();
   }
 
-  /** Writes everything, then reads the log again, for a machine that is reborn. */
+  /** Writes all pending records and then reads the log again, for a new incarnation. */
   async reload(): Promise<readonly Uint8Array[]> {
     this.flush();
     await this.#busy;
     return (await this.#log.read()).records;
   }
 
-  /** Writes and syncs what is pending, and closes. */
+  /** Syncs the pending records and closes the log. */
   async close(): Promise<void> {
     this.flush();
     await this.#busy;
@@ -112,7 +112,7 @@ export class Storage {
       this.#fresh = false;
       this.#pending = [];
       this.syncs++;
-      // Never two groups at once: their order matters.
+      // Groups must be written sequentially to preserve their order.
       await (fresh ? this.#log.replace(group) : this.#log.append(group));
       if (group.last > this.#durable) {
         this.#durable = group.last;

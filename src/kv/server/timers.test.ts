@@ -18,7 +18,7 @@ function due(timers: Timers, now: number): string[] {
 }
 
 describe('timers', () => {
-  test('do what a plain table of times does', () => {
+  test('behave like a simple table of deadlines', () => {
     fc.assert(
       fc.property(steps, (list) => {
         const timers = new Timers();
@@ -50,7 +50,7 @@ describe('timers', () => {
     );
   });
 
-  test('that are set and cancelled a million times leave nothing behind', () => {
+  test('leak nothing when set and cancelled a million times', () => {
     const timers = new Timers();
     for (let i = 0; i < 1_000_000; i++) {
       timers.set(`t${i % 100}`, 100_000 + i);

@@ -1,23 +1,26 @@
 /**
- * Timers by name, fast enough for thousands of `set` and `cancel` in a millisecond. They are in a queue, in which
- * cancelled and moved entries stay until they come to the top, or until they are the majority. There is no clock here:
- * the host asks what is due.
+ * Named timers, fast enough for thousands of `set` and `cancel` calls per millisecond. They are kept in a priority
+ * queue with lazy deletion: cancelled and postponed entries stay until they reach the top or make up half of the queue.
+ * There is no clock here; the host asks which timers are due.
  */
 import { EventQueue } from '../../base/event-queue.ts';
 
 interface Armed {
   readonly id: string;
-  /** When it is due. It is later than `at` if the timer was moved back; the entry is then put in again. */
+  /** The deadline. It is later than `at` if the timer was postponed, in which case the entry is requeued. */
   due: number;
-  /** Its time in the queue. */
+  /** The entry's priority in the queue. */
   at: number;
   live: boolean;
 }
 
-/** The queue is not cleaned up below this size. */
+/** The queue is not compacted below this size. */
 const SWEEP_FROM = 1024;
 
-/** Size of a hash table by the ends of names, a power of two. Timers whose place is taken go into a `Map`. */
+/**
+ * The size of the hash table, a power of two. Names are hashed by their last characters, and collisions go into a
+ * `Map`.
+ */
 const PLACES = 4096;
 
 function placeOf(id: string): number {
@@ -37,7 +40,7 @@ export class Timers {
     return this.#size;
   }
 
-  /** Sets a timer, or sets it again. `due` is in the caller's unit. */
+  /** Sets or resets a timer. `due` is in the caller's time unit. */
   set(id: string, due: number): void {
     const armed = this.#find(id);
     if (armed !== undefined && due >= armed.at) {
@@ -86,7 +89,7 @@ export class Timers {
     else this.#others.delete(armed.id);
   }
 
-  /** When the first timer is due; undefined: none is set. */
+  /** Returns the earliest deadline, or undefined if no timer is set. */
   next(): number | undefined {
     this.#settle();
     return this.#queue.first?.at;
@@ -102,7 +105,7 @@ export class Timers {
     return first.id;
   }
 
-  /** Removes cancelled entries from the top and puts moved ones back, until a valid one is there. */
+  /** Discards cancelled entries and requeues postponed ones until the top entry is current. */
   #settle(): void {
     for (;;) {
       const { first } = this.#queue;

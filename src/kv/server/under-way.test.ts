@@ -10,7 +10,7 @@ const request = (): ClientRequest => ({
   take() {},
 });
 
-test('ids only grow, and an old request keeps its own however many pass it', () => {
+test('assigns increasing ids and skips the slot of a long-running request', () => {
   const underWay = new UnderWay();
   const old = request();
   underWay.add(old);
@@ -26,7 +26,7 @@ test('ids only grow, and an old request keeps its own however many pass it', () 
   expect(underWay.take(old.id)).toBe(old);
 });
 
-test('a second answer finds nobody, nor does one to a request that has left', () => {
+test('returns nothing for a request that has already been removed', () => {
   const underWay = new UnderWay();
   const [first, second] = [request(), request()];
   underWay.add(first);

@@ -1,7 +1,7 @@
-/** The commands that the machine has not answered yet, by their ids, which only grow. */
+/** The commands that are waiting for the state machine, keyed by their increasing ids. */
 import type { ClientRequest } from './client-request.ts';
 
-/** Size of the table. A power of two, much larger than the number of commands under way. */
+/** The size of the table: a power of two that is much larger than the number of in-flight commands. */
 const PLACES = 4096;
 
 export class UnderWay {
@@ -9,7 +9,7 @@ export class UnderWay {
   #last = 0;
   size = 0;
 
-  /** Gives a request its id. */
+  /** Adds a request and assigns its id. */
   add(request: ClientRequest): void {
     do this.#last++;
     while (this.#places[this.#last & (PLACES - 1)] !== undefined);
@@ -18,7 +18,7 @@ export class UnderWay {
     this.size++;
   }
 
-  /** Removes a request and returns it; undefined: it was answered, or its client left. */
+  /** Removes and returns a request. Returns undefined if it has already completed or its client has disconnected. */
   take(id: number): ClientRequest | undefined {
     const place = id & (PLACES - 1);
     const request = this.#places[place];
@@ -28,7 +28,7 @@ export class UnderWay {
     return request;
   }
 
-  /** All of them, in the order in which they came. */
+  /** Returns all requests in submission order. */
   all(): ClientRequest[] {
     return this.#places.filter((request) => request !== undefined).toSorted((a, b) => a.id - b.id);
   }

@@ -1,4 +1,4 @@
-/** Shrinks plans in the simulator, where one fails always or never, and shows the smallest step by step. */
+/** Shrinks plans in the simulator, where failures are deterministic, and presents the smallest one step by step. */
 import { join } from 'node:path';
 import type { TraceEvent } from '../../base/trace-event.ts';
 import { drawSvg } from '../../base/diagram/draw-svg.ts';
@@ -15,7 +15,10 @@ import { filesOfSteps, type ShrunkSteps, shrinkSteps, titleOf } from './shrink-s
 import { hasAnomaly, type Shown, type Trial } from '../../harness/shrink/shrink-trial.ts';
 import { type SimulateOptions, simulatePlan } from '../simulate/simulate-plan.ts';
 
-/** Leaving something out changes the random choices for the rest, so each plan is run with a few other seeds too. */
+/**
+ * Removing part of a plan changes the random choices for the rest, so each candidate is also run with a few other
+ * seeds.
+ */
 const VARIANTS = 4;
 const VARIANT = 7919;
 const MOST_STEP_TRIES = 6000;
@@ -34,7 +37,7 @@ export class SimulatedTrial implements Trial {
     for (let i = 0; i < VARIANTS; i++) {
       const variant = i === 0 ? plan : { ...plan, seed: plan.seed + i * VARIANT };
       this.tries++;
-      // Not in parallel: the first that fails is enough.
+      // The variants run sequentially because the first failure is enough.
       const { verdict } = await simulatePlan(variant, this.#options);
       if (hasAnomaly(verdict, this.#anomaly)) return variant;
     }
@@ -89,7 +92,7 @@ function runOf({ protocol, config, steps }: ShrunkSteps): RunText {
   return { protocol: protocol.name, config, steps };
 }
 
-/** The history as the recorder writes it. */
+/** Formats the history as the recorder would write it. */
 function historyText({ header, events, nemesis, final = [] }: History): string {
   const all = [...events, ...nemesis, ...final].toSorted((a, b) => a.index - b.index);
   return lines([header, ...all]);

@@ -1,6 +1,6 @@
 /**
- * Shrinks a simulated failure as far as possible: every choice in the simulated world (request, delivery, timer,
- * crash) is a step, and steps are left out as long as the same thing goes wrong.
+ * Shrinks a simulated failure at the level of steps. Every choice in the simulation (a request, delivery, timer or
+ * crash) is a step, and steps are removed as long as the same failure occurs.
  */
 import type { TraceEvent } from '../../base/trace-event.ts';
 import { checkHistory } from '../../checkers/check.ts';
@@ -17,20 +17,20 @@ import type { Failure } from '../sim/watcher.ts';
 import type { Simulated } from '../simulate/simulate-plan.ts';
 
 export interface ShrinkStepsOptions {
-  /** Bound on candidates. */
+  /** The maximum number of candidates to try. */
   readonly maxTries: number;
-  /** Header of the run's history: the workload's initial value and its checks. */
+  /** The header of the run's history, which holds the workload's initial value and its checkers. */
   readonly header: History['header'];
 }
 
-/** A failure in as few steps as possible, and the protocol that takes them. */
+/** A minimal failing schedule and the protocol that runs it. */
 export interface ShrunkSteps extends Shrunk {
   readonly protocol: Protocol;
 }
 
 /**
- * Shrinks the failure of a run that was recorded with `record`. It tries first with the data path alone, which has no
- * views and no heartbeats, and then with the whole protocol. Undefined: steps alone do not show the failure.
+ * Shrinks the failure of a run that was recorded with `record`. It first tries the data path alone, which has no views
+ * or heartbeats, and then the whole protocol. Returns undefined if the steps alone do not reproduce the failure.
  */
 export function shrinkSteps(
   name: string,
@@ -58,13 +58,16 @@ function shrinkWith(
   return shrink(protocol, failing, {
     ...options,
     maxTries,
-    // Steps ignore clocks, so a timer that fires early could break any lease. Only failures that need the planted
+    // Steps ignore clocks, so a timer that fires early could break any lease. Only failures that depend on the injected
     // bugs count.
     soundWithoutBugs: run.world.bugs.length > 0,
   });
 }
 
-/** Options that show this kind of failure. Invariants would end the run before clients see anything. */
+/**
+ * Returns the options that reproduce this kind of failure. For a history failure, invariants would end the run too
+ * early.
+ */
 export function failureOptions(
   kind: Failure['kind'],
   header: History['header'] = { hermes: 1 },
@@ -79,7 +82,7 @@ function judgeOf(header: History['header']): (history: History) => string | unde
   };
 }
 
-/** Takes the steps once more, for their trace. */
+/** Replays the steps to record their trace. */
 function traceOfSteps({ protocol, config, steps }: Omit<ShrunkSteps, 'tries'>): TraceEvent[] {
   const events: TraceEvent[] = [];
   let taken = 0;
@@ -89,21 +92,21 @@ function traceOfSteps({ protocol, config, steps }: Omit<ShrunkSteps, 'tries'>): 
   return events;
 }
 
-/** The steps as texts: for `parseRun`, for a terminal, for a page. */
+/** A schedule rendered for `parseRun`, for a terminal and as an SVG diagram. */
 export interface StepFiles {
   readonly steps: string;
   readonly text: string;
   readonly svg: string;
 }
 
-/** Pure: equal steps give equal files. */
+/** Renders a schedule. Equal schedules produce identical files. */
 export function filesOfSteps(run: Omit<ShrunkSteps, 'tries'>): StepFiles {
   const { protocol, config, steps, failure } = run;
   const events = traceOfSteps(run);
   const options = {
     title: titleOf(protocol.name, config.bugs),
     notes: [failure.message],
-    // The times only count the steps: clocks play no part.
+    // If the times merely number the steps, the diagram is labelled with steps instead.
     ...(steps.every(({ atUs }, i) => atUs === i + 1) && { clock: 'steps' as const }),
   };
   return {
@@ -113,7 +116,7 @@ export function filesOfSteps(run: Omit<ShrunkSteps, 'tries'>): StepFiles {
   };
 }
 
-/** `hermes with read-while-invalid`. */
+/** Returns a title such as `hermes with read-while-invalid`. */
 export function titleOf(protocol: string, bugs: readonly string[]): string {
   const name =
     PROTOCOL_NAMES.find((one) => loadProtocol(one)?.dataPath?.name === protocol) ?? protocol;

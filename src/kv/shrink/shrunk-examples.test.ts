@@ -1,6 +1,6 @@
 /**
- * Planted bugs as `hermes shrink` leaves them, in `histories/examples/shrunk`: their steps still fail,
- * with the bug only, and their drawings are what is drawn today. `HERMES_REWRITE=1` draws them anew.
+ * Checks the shrunk examples in `histories/examples/shrunk`: each schedule must still fail, only with its bug, and its
+ * diagrams must be up to date. `HERMES_REWRITE=1` regenerates the diagrams.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,7 +15,7 @@ import { failureOptions, filesOfSteps } from './shrink-steps.ts';
 const folder = fileURLToPath(new URL('../../../histories/examples/shrunk/', import.meta.url));
 const bugs = readdirSync(folder);
 
-test('there are several', () => expect(bugs.length).toBeGreaterThanOrEqual(3));
+test('finds several examples', () => expect(bugs.length).toBeGreaterThanOrEqual(3));
 
 describe.each(bugs)('%s', (bug) => {
   const file = (name: string): string => join(folder, bug, name);
@@ -25,7 +25,7 @@ describe.each(bugs)('%s', (bug) => {
   const kind = /^# (history|invariant|crash|progress) /m.exec(text)?.[1] as Failure['kind'];
   const options = failureOptions(kind);
 
-  test('a handful of steps fail, with the bug only', () => {
+  test('fails within a few steps, and only with its bug', () => {
     expect(protocol.name).toBe(name);
     expect(config.bugs).toEqual([bug]);
     expect(steps.length).toBeLessThan(20);
@@ -34,7 +34,7 @@ describe.each(bugs)('%s', (bug) => {
     expect(replay(protocol, { ...config, bugs: [] }, steps, sound).failure).toBeUndefined();
   });
 
-  test('the drawings are current', () => {
+  test('has up-to-date diagrams', () => {
     const failure = replay(protocol, config, steps, options).failure!;
     const files = filesOfSteps({ protocol, config, steps, failure });
     const named = { 'steps.txt': files.steps, 'diagram.txt': files.text, 'diagram.svg': files.svg };

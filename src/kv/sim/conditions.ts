@@ -1,14 +1,14 @@
 /**
- * The conditions of a simulated run without any fault: how long messages, fsyncs and starts of processes take, and the
- * errors of the clocks. They are a part of the plan, drawn from its seed.
+ * The baseline conditions of a simulated run: the latencies of messages, fsyncs and process starts, and the clock
+ * errors. They are part of the plan and are derived from its seed.
  */
 import type { Random } from '../../base/random.ts';
 import type { Span, SimConditions } from '../../harness/plan/sim-conditions.ts';
 
-/** The most that a clock gains or loses, ppm. Clock faults stay this far from the bound of protocols. */
+/** The maximum baseline clock drift in ppm. Clock faults keep this margin from the protocols' drift bound. */
 const MOST_PPM = 90;
 
-/** Ranges from a fast local network to a slow and uneven one, and likewise for disks. */
+/** Draws conditions that range from a fast local network and disk to slow ones with high variance. */
 export function drawConditions(random: Random, nodes: number): SimConditions {
   const of = (label: string): Random => random.split(label);
   const link = of('link');
@@ -32,7 +32,7 @@ export function drawConditions(random: Random, nodes: number): SimConditions {
   };
 }
 
-/** A random number from the span. */
+/** Draws a random number from the span. */
 export function drawSpan(random: Random, [from, over]: Span): number {
   return over === 0 ? from : from + random.below(over);
 }

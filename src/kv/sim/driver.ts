@@ -1,6 +1,6 @@
 /**
- * Runs a world in virtual time: messages arrive when the network says, timers go off when they are due, an fsync takes
- * its time, and a stalled node takes nothing until it goes on.
+ * Runs a world in virtual time. Messages arrive when the network schedules them, timers fire when they are due, fsyncs
+ * take time, and a stalled node processes nothing until it resumes.
  */
 import { EventQueue } from '../../base/event-queue.ts';
 import type { NodeId } from '../../base/operation.ts';
@@ -12,31 +12,31 @@ import type { World } from './world.ts';
 /** A scheduled event: a message, a timer or a callback. */
 export type Pending = Envelope | Armed | (() => void);
 
-/** Default duration of an fsync, µs. */
+/** The default duration of an fsync, in µs. */
 const FSYNC_US = 500;
 
 export class Driver<N extends Carrier = Carrier> implements Watcher {
   readonly world: World;
   readonly network: N;
-  /** Messages handed to machines. */
+  /** The number of messages delivered. */
   delivered = 0;
-  /** Called with every answer, inside the step that gave it: only note it, take no further step. */
+  /** Called for every response, within the step that produced it. It must not take another step. */
   answered: Watcher['answered'] = () => {};
-  /** Called in the same way with the answer to an admin command. */
+  /** Called for every response to an admin command, with the same restriction. */
   ordered: Watcher['ordered'] = () => {};
-  /** Called in the same way with the events of machines. */
+  /** Called for every protocol event, with the same restriction. */
   event: Watcher['event'] = () => {};
-  /** Called when the log of a node begins an fsync. A replacement has to call `world.durable` when it is done. */
+  /** Called when a node starts an fsync. A replacement must call `world.durable` when the fsync completes. */
   syncing: Watcher['syncing'];
   readonly #queue = new EventQueue<Pending>();
   readonly #lost: Envelope[] = [];
-  /** Messages that are held back, and until when. */
+  /** The delayed messages and their release times. */
   readonly #held = new Map<Envelope, number>();
   readonly #stalledUntil: number[];
-  /** What waits for a node that is stalled without a time limit. */
+  /** The events queued for each node that is stalled indefinitely. */
   readonly #waiting = new Map<NodeId, Pending[]>();
 
-  /** @param fsyncUs how long the next fsync takes */
+  /** @param fsyncUs Returns the duration of the next fsync. */
   constructor(world: World, network: N, fsyncUs = (): number => FSYNC_US) {
     this.world = world;
     this.syncing = (node) => this.at(world.atUs + fsyncUs(), () => world.durable(node));
@@ -46,7 +46,7 @@ export class Driver<N extends Carrier = Carrier> implements Watcher {
     this.#adopt();
   }
 
-  /** Takes over what is already under way in the world. */
+  /** Schedules the messages, timers and fsyncs that are already pending in the world. */
   #adopt(): void {
     for (const envelope of this.world.inFlight.values()) {
       envelope.copies = 0;
@@ -77,22 +77,22 @@ export class Driver<N extends Carrier = Carrier> implements Watcher {
     this.#queue.push(Math.max(armed.dueUs, this.world.atUs), armed);
   }
 
-  /** Lets a message that is under way arrive at `untilUs` or later. */
+  /** Delays an in-flight message until at least `untilUs`. */
   delay(envelope: Envelope, untilUs: number): void {
     this.#held.set(envelope, untilUs);
   }
 
-  /** Calls `what` at that time. It may take a step of the world. */
+  /** Schedules a callback, which may take a step of the world. */
   at(us: number, what: () => void): void {
     this.#queue.push(us, what);
   }
 
-  /** The node takes no message and no timer until then; `Infinity`: until `goOn`. */
+  /** Stops delivering messages and timers to a node until `untilUs`, or until `resume` if that is `Infinity`. */
   stall(node: NodeId, untilUs: number): void {
     this.#stalledUntil[node] = Math.max(untilUs, this.#stalledUntil[node] ?? 0);
   }
 
-  /** The node goes on. It gets the messages that came meanwhile before its timers. */
+  /** Resumes a stalled node. It receives its queued messages before its timers. */
   goOn(node: NodeId): void {
     this.#stalledUntil[node] = 0;
     const waiting = this.#waiting.get(node) ?? [];
@@ -103,7 +103,7 @@ export class Driver<N extends Carrier = Carrier> implements Watcher {
     for (const timer of timers) this.#queue.push(this.world.atUs, timer);
   }
 
-  /** Calls `what` as soon as the node takes anything: at once, unless it is stalled. */
+  /** Runs a callback as soon as the node is not stalled. */
   reach(node: NodeId, what: () => void): void {
     if (!this.#isStalled(node)) what();
     else this.#wait(node, what);
@@ -119,7 +119,7 @@ export class Driver<N extends Carrier = Carrier> implements Watcher {
     within(this.#waiting, node, (): Pending[] => []).push(coming);
   }
 
-  /** Lets the next thing in the queue happen. False: the queue is empty. */
+  /** Runs the next scheduled event. Returns false if the queue is empty. */
   step(): boolean {
     const dueUs = this.#queue.nextUs();
     const coming = this.#queue.pop();
@@ -134,12 +134,15 @@ export class Driver<N extends Carrier = Carrier> implements Watcher {
     return this.#queue.first;
   }
 
-  /** Time of the next thing in the queue, µs; infinite if it is empty. */
+  /** The time of the next event in µs, or `Infinity` if the queue is empty. */
   get nextUs(): number {
     return this.#queue.nextUs();
   }
 
-  /** Runs until that time, a failure, an empty queue, or until `stop()` is true, which is asked before every step. */
+  /**
+   * Runs until `untilUs`, a failure, an empty queue, or until `stop()`, which is checked before every step, returns
+   * true.
+   */
   run(untilUs: number, stop: () => boolean): void {
     const { world } = this;
     while (world.failure === undefined && !stop()) {

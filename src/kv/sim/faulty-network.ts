@@ -1,10 +1,10 @@
 /**
- * The network of a simulated cluster: connections between pairs of nodes that keep the order of messages, and every
- * fault of links and messages that real clusters can have.
+ * The network of a simulated cluster: ordered connections between pairs of nodes, with every link and message fault
+ * that real clusters support.
  *
- * Faults of frames are those of the link proxy, by the same definitions. Faults of packets are corrected by TCP: a lost
- * packet is sent again after a time-out, and everything behind it waits. A link that is silent for too long is closed
- * and made again, and what it carried is lost.
+ * Frame faults use the same definitions as the link proxy. Packet faults are masked by TCP: a lost packet is
+ * retransmitted after a timeout and blocks everything behind it. A link that is silent for too long is closed and
+ * re-established, which loses the data in flight.
  */
 import { MAX_NODES, nodeId, nodeName } from '../../base/node-name.ts';
 import type { NodeId, NodeName } from '../../base/operation.ts';
@@ -22,20 +22,20 @@ import {
 import type { SimConditions } from '../../harness/plan/sim-conditions.ts';
 import { type Carrier, Network } from './network.ts';
 
-/** The most nodes; links are numbered `from · STRIDE + to`. */
+/** The maximum number of nodes. Links are numbered `from · STRIDE + to`. */
 const STRIDE = MAX_NODES;
-/** A link that is silent for this long is closed, and dialled again within the second time, µs. */
+/** A link is closed after `SILENCE_US` without traffic, and redialled within `REDIAL_US`. */
 const SILENCE_US = 400_000;
 const REDIAL_US = 250_000;
-/** Time until a link is up again after a reset, when it is dialled at once, µs. */
+/** The range of times in µs to reconnect after a reset, when the link is redialled immediately. */
 const RECONNECT_US: readonly [number, number] = [300, 3_000];
-/** TCP's first time-out before it sends a packet again, µs; it doubles. */
+/** TCP's initial retransmission timeout in µs, which doubles with each attempt. */
 const RESEND_US = 200_000;
-/** The most retransmissions that are computed: the link is closed before that. */
+/** The maximum number of retransmissions to model. The link is closed before it is reached. */
 const MOST_RESENDS = 6;
 
 interface ActivePackets extends ActiveEffect<PacketEffect> {
-  /** Number of packets that are still to be lost in this burst. */
+  /** The number of packets that remain to be lost in the current burst. */
   left: number;
 }
 
@@ -44,7 +44,7 @@ interface Disturbed {
   readonly packets: ActivePackets[];
 }
 
-/** A fault that is on. */
+/** An active fault. */
 interface Disturbing {
   readonly links: readonly Link[];
   readonly counters: Record<string, number>;
@@ -54,9 +54,9 @@ interface Disturbing {
 export interface FaultyNetworkOptions {
   readonly conditions: SimConditions;
   readonly random: Random;
-  /** Scale of the timers of links. */
+  /** The scale factor of the link timers. */
   readonly scale: number;
-  /** Size of a message on the wire, in bytes. Needed only for links with a limited rate. */
+  /** Returns a message's size on the wire in bytes. It is needed only for rate-limited links. */
   readonly sizeOf: (message: unknown) => number;
   readonly nowUs: () => number;
 }
@@ -67,12 +67,12 @@ export class FaultyNetwork implements Carrier {
   readonly #delays: Network;
   readonly #disturbed = new Map<number, Disturbed>();
   readonly #applied = new Map<number, Disturbing>();
-  /** Links that carry nothing until then, since their connection is being made. */
+  /** The time until which each reconnecting link drops all messages. */
   readonly #downUntil = new Map<number, number>();
-  /** Until when a link waits for a lost packet, and until when one with a limited rate is busy. */
+  /** The time until which each link waits for a retransmission, and until which each rate-limited link is busy. */
   readonly #resendUntil = new Map<number, number>();
   readonly #busyUntil = new Map<number, number>();
-  /** When the second copy of the last message arrives, if there is one. */
+  /** The arrival time of the last message's duplicate, if there is one. */
   #copyUs: number | undefined;
 
   constructor(options: FaultyNetworkOptions) {
@@ -97,13 +97,13 @@ export class FaultyNetwork implements Carrier {
     return this.#copyUs;
   }
 
-  /** False: the link was cut, or its connection lost, while the message was under way. */
+  /** Returns false if the link was cut while the message was in flight. */
   passes(from: NodeId, to: NodeId): boolean {
     const disturbed = this.#disturbed.get(from * STRIDE + to);
     return disturbed === undefined || !this.#swallowed(disturbed);
   }
 
-  /** Applies a fault. False: it is not one of links or messages. */
+  /** Applies a fault. Returns false if it is not a link or message fault. */
   apply(fault: Fault): boolean {
     const counters: Record<string, number> = {};
     let any = false;
@@ -113,7 +113,7 @@ export class FaultyNetwork implements Carrier {
       if (effects === undefined) continue;
       any = true;
       const { frames } = effects;
-      // A fault that can be done in both ways is done by frames.
+      // A fault that has both implementations uses the frame-level one.
       const packets = frames === undefined ? effects.packets : undefined;
       const at = this.#at(linkOf(link));
       if (frames !== undefined) at.frames.push(activate(fault, frames, link, counters));
@@ -125,12 +125,12 @@ export class FaultyNetwork implements Carrier {
     return any;
   }
 
-  /** Counts of what the fault did so far: `framesLost`, `messagesDelayed`, `packets`, … */
+  /** Returns the fault's effect counters so far, such as `framesLost`, `messagesDelayed` and `packets`. */
   counters(id: number): Readonly<Record<string, number>> {
     return { ...this.#applied.get(id)?.counters };
   }
 
-  /** Ends a fault; returns its last counters. */
+  /** Ends a fault and returns its final counters. */
   undo(id: number): Readonly<Record<string, number>> {
     const applied = this.#applied.get(id);
     if (applied === undefined) return {};
@@ -147,7 +147,7 @@ export class FaultyNetwork implements Carrier {
     return { ...applied.counters };
   }
 
-  /** Breaks the connections between the ends of these links; they are made again at once. Returns their number. */
+  /** Resets the connections of these links, which reconnect immediately. Returns the number of connections. */
   disconnect(links: readonly Link[]): number {
     const pairs = new Set(links.map(([a, b]) => (a < b ? `${a} ${b}` : `${b} ${a}`)));
     for (const pair of pairs) {
@@ -157,18 +157,18 @@ export class FaultyNetwork implements Carrier {
     return pairs.size;
   }
 
-  /** The other nodes close their links to a node that has stood still for too long: messages sent now never arrive. */
+  /** Closes all links to a node that has been paused for too long, so that new messages are lost. */
   silence(node: NodeName, others: readonly NodeName[]): void {
     for (const other of others) if (other !== node) this.#down([node, other], Infinity);
   }
 
-  /** The node goes on, and its links are made again. */
+  /** Re-establishes the links of a node that has resumed. */
   redial(node: NodeName, others: readonly NodeName[]): void {
     for (const other of others)
       if (other !== node) this.#down([node, other], this.#random.below(REDIAL_US) * this.#o.scale);
   }
 
-  /** Closes both directions of a link for this time. */
+  /** Closes both directions of a link for the given duration. */
   #down([a, b]: Link, forUs: number): void {
     for (const link of [linkOf([a, b]), linkOf([b, a])])
       this.#downUntil.set(link, this.#o.nowUs() + forUs);
@@ -178,14 +178,14 @@ export class FaultyNetwork implements Carrier {
     return within(this.#disturbed, link, () => ({ frames: [], packets: [] }));
   }
 
-  /** True: a partition swallows the message. */
+  /** Reports whether a partition drops the message. */
   #swallowed({ frames }: Disturbed): boolean {
     const cut = frames.find(({ effect }) => effect.kind === 'cut' || effect.kind === 'mute');
     if (cut !== undefined) count(cut, 'framesLost');
     return cut !== undefined;
   }
 
-  /** Applies faults in the order of the link proxy: first those of single messages, then those of the whole link. */
+  /** Applies faults in the same order as the link proxy: per-message faults first, then per-link faults. */
   #throughFrames(
     disturbed: Disturbed,
     link: number,
@@ -205,7 +205,7 @@ export class FaultyNetwork implements Carrier {
         this.#copyUs = this.#throughLink(disturbed, link, laterUs, message);
       } else {
         count(active, effect.counter);
-        // Only this message waits; others overtake it.
+        // Only this message is delayed, so others overtake it.
         const heldUs = Math.round(drawDelayMs(active.random, effect) * 1000);
         return this.#throughLink(disturbed, link, nowUs + heldUs, message);
       }
@@ -213,7 +213,7 @@ export class FaultyNetwork implements Carrier {
     return this.#throughLink(disturbed, link, nowUs, message, true);
   }
 
-  /** `inOrder`: later messages have to wait for this one. */
+  /** With `inOrder`, later messages must wait for this one. */
   #throughLink(
     disturbed: Disturbed,
     link: number,
@@ -243,7 +243,7 @@ export class FaultyNetwork implements Carrier {
     return inOrder ? this.#delays.arrival(from, to, waits) : waits + this.#o.conditions.link.us[0];
   }
 
-  /** When TCP delivers the packet; undefined: the link was closed before. */
+  /** Returns the time at which TCP delivers the packet, or undefined if the link is closed first. */
   #throughPackets(active: ActivePackets, link: number, nowUs: number): number | undefined {
     const { effect, random } = active;
     if (!('percent' in effect)) return nowUs;
@@ -264,9 +264,9 @@ export class FaultyNetwork implements Carrier {
     return this.#resent(effect.percent, random, link, nowUs);
   }
 
-  /** When a lost packet is delivered after all. */
+  /** Returns the time at which a lost packet is delivered by retransmission. */
   #resent(percent: number, random: Random, link: number, nowUs: number): number | undefined {
-    // A packet that is lost behind another lost one arrives together with it.
+    // A packet that is lost while an earlier one is being retransmitted arrives together with it.
     const waitingUs = this.#resendUntil.get(link) ?? 0;
     if (nowUs < waitingUs) return waitingUs;
     let waitUs = RESEND_US;

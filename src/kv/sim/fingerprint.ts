@@ -1,12 +1,11 @@
 /**
- * A hash of everything that happens in a run. Equal runs have equal hashes; runs that differ anywhere have different
- * ones, except in one case of 2^64.
+ * A 64-bit hash of everything that happens in a run. Equal runs have equal hashes, and different runs almost never do.
  */
 export class Fingerprint {
   #a = 0x811c9dc5;
   #b = 0x9e3779b9;
 
-  /** Adds two whole numbers below 2^53. */
+  /** Adds two integers below 2^53. */
   add(x: number, y: number): void {
     this.#word(x);
     this.#word(y);
@@ -17,13 +16,13 @@ export class Fingerprint {
     for (let i = 0; i < text.length; i++) this.#word(text.charCodeAt(i));
   }
 
-  /** 16 hexadecimal digits. */
+  /** The hash as 16 hexadecimal digits. */
   get text(): string {
     const hex = (x: number): string => (x >>> 0).toString(16).padStart(8, '0');
     return hex(mixed(this.#a)) + hex(mixed(this.#b));
   }
 
-  /** Two multiplicative hashes with different constants; the second one turns its bits. */
+  /** Updates two multiplicative hashes with different constants, the second of which also rotates. */
   #word(x: number): void {
     this.#a = Math.imul(this.#a ^ x, 0x01000193);
     const b = Math.imul(this.#b ^ x, 0x85ebca6b);

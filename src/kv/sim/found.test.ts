@@ -1,6 +1,6 @@
 /**
- * Short lists of steps that once broke something, and must do so with their bug for ever and never
- * without it. Written by `hermes-bugs.test.ts`, or by hand from the output of a failing test.
+ * Regression schedules, each of which must always fail with its bug and never without it. They are written by
+ * `hermes-bugs.test.ts`, or by hand from the output of a failing test.
  */
 import { globSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';

@@ -1,11 +1,10 @@
 /**
- * Every planted bug of the Hermes machine is found by the property test within a bounded number of
- * seeds, and its failure shrinks to a few steps that do no harm to the real machine.
+ * The property test must detect every injectable Hermes bug within a bounded number of seeds, and each failure must
+ * shrink to a few steps that pass without the bug.
  *
- * Prints a table: the seed, what failed, the number of steps, and the length of the shortest
- * violation known from exhaustive search (which counts sending, counting and completing apart, and
- * reads not at all), and whether the history
- * alone shows it, without the invariants. `HERMES_WRITE_STEPS=1` writes the steps to `found/`.
+ * The test prints a table with the seed, the failure, the number of steps, the length of the shortest violation known
+ * from exhaustive search (which counts sending, acknowledging and completing separately and omits reads), and whether
+ * the history alone exposes the bug. `HERMES_WRITE_STEPS=1` writes the schedules to `found/`.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { afterAll, describe, expect, test } from 'vitest';
@@ -19,17 +18,17 @@ import type { Shrunk } from './shrink.ts';
 import { againWith, type RunOptions, simulate } from './simulate.case.ts';
 
 const MAX_SEEDS = 2000;
-/** The same for bugs after which something waits for ever, some of which are rare. */
+/** The seed limit for liveness bugs, some of which are rare. */
 const MAX_SEEDS_STUCK = 6000;
-/** Among which the history alone must show it, to be noted in the table. */
+/** The number of seeds within which the history alone must expose a bug for the table to say so. */
 const HISTORY_SEEDS = 500;
 
-/** Failing runs that are shrunk; the shortest is shown. */
+/** The number of failing runs to shrink. The shortest result is reported. */
 const TO_SHRINK = 4;
-/** Seeds beyond the first failing one among which the others are looked for. */
+/** The number of seeds after the first failure in which to look for more. */
 const AND_MORE = 100;
 
-/** Shortest violations in steps (the protocol's table of bugs). */
+/** The lengths of the shortest known violations, from the protocol's bug table. */
 const SHORTEST: Readonly<Record<string, string>> = {
   M1: '4',
   M2: '2',
@@ -52,17 +51,17 @@ const SHORTEST: Readonly<Record<string, string>> = {
   M27: '6',
 };
 
-/** Bugs that show only when nodes are removed. */
+/** The bugs that appear only when nodes are removed. */
 const NEEDS_VIEWS = new Set(['M4', 'M6', 'M10', 'M24', 'M35', 'M36', 'M37']);
-/** Bugs after which nothing is wrong but that something waits for ever. */
+/** The bugs that violate only liveness. */
 const STUCK = new Set(['M35', 'M36', 'M37']);
-/** What else a bug needs to be reached. */
+/** The protocol options that a bug needs in order to be reachable. */
 const NEEDED_OPTIONS: Readonly<Record<string, Record<string, boolean | number>>> = {
   M35: { x1: true, x3: true, o3: true },
   M36: { x1: true, x3: true, eagerReplays: 0 },
 };
 
-/** How a bug is hunted. Small runs: it shows in few operations, and few are fast. */
+/** The search parameters for a bug. Runs are short because few operations suffice and short runs are fast. */
 interface Hunt {
   readonly protocol: Protocol;
   readonly options: RunOptions;
@@ -91,7 +90,7 @@ function huntOf(bug: BugInfo): Hunt {
   };
 }
 
-/** Up to `count` scenarios that fail in the way that this bug must. */
+/** Returns up to `count` scenarios that fail in the way expected for this bug. */
 function find(
   bug: BugInfo,
   hunt: Hunt,
@@ -132,42 +131,46 @@ function write(bug: BugInfo, hunt: Hunt, small: Shrunk): void {
 }
 
 /**
- * Too rare for chance: two members that were removed and do not know it, and a client that writes at one of
- * them. The explorer finds it (`run/hunt-bug.ts`), and the trace G8 goes straight to it.
+ * This bug is too rare for random search: it needs two members that are unaware of their removal, and a write at one of
+ * them. The explorer detects it (`kv/bugs/detect-bug.ts`), and trace G8 reproduces it.
  */
 const NOT_BY_CHANCE = 'M24';
 
 describe.each(FIXED.bugs.filter(({ zoo }) => zoo !== NOT_BY_CHANCE))('$zoo $name', (bug) => {
-  test('is found, shrinks, and its steps fail with the bug only', { timeout: 120_000 }, () => {
-    const hunt = huntOf(bug);
-    const { protocol, options } = hunt;
-    const stuck = STUCK.has(bug.zoo);
-    const maxSeeds = stuck ? MAX_SEEDS_STUCK : MAX_SEEDS;
-    const found = find(bug, hunt, stuck ? 1 : TO_SHRINK, maxSeeds, options);
-    expect(found.length, `not found in ${maxSeeds} seeds`).toBeGreaterThan(0);
-    const maxTries = stuck ? 500 : 4000;
-    const [small] = found
-      .map((scenario) =>
-        shrunk(protocol, scenario, { ...options, soundWithoutBugs: true, maxTries }),
-      )
-      .toSorted((a, b) => a.steps.length - b.steps.length) as [Shrunk];
-    const [byHistory] = find(bug, hunt, 1, HISTORY_SEEDS, { ...options, checkEvery: 0 });
-    const { kind, name } = small.failure;
-    rows.push([
-      bug.zoo,
-      bug.name,
-      String(found[0]?.seed),
-      byHistory ? `seed ${byHistory.seed}` : '–',
-      name,
-      String(small.steps.length),
-      SHORTEST[bug.zoo] ?? '–',
-    ]);
-    write(bug, hunt, small);
-    const again = againWith({ ...options, settle: kind === 'progress' });
-    const { failure } = replay(protocol, small.config, small.steps, again);
-    expect(failure).toMatchObject({ kind, name });
-    const real = replay(protocol, { ...small.config, bugs: [] }, small.steps, again);
-    expect(real.failure).toBeUndefined();
-    expect(small.steps.length).toBeLessThanOrEqual(40);
-  });
+  test(
+    'is detected and shrinks to a schedule that fails only with the bug',
+    { timeout: 120_000 },
+    () => {
+      const hunt = huntOf(bug);
+      const { protocol, options } = hunt;
+      const stuck = STUCK.has(bug.zoo);
+      const maxSeeds = stuck ? MAX_SEEDS_STUCK : MAX_SEEDS;
+      const found = find(bug, hunt, stuck ? 1 : TO_SHRINK, maxSeeds, options);
+      expect(found.length, `not found in ${maxSeeds} seeds`).toBeGreaterThan(0);
+      const maxTries = stuck ? 500 : 4000;
+      const [small] = found
+        .map((scenario) =>
+          shrunk(protocol, scenario, { ...options, soundWithoutBugs: true, maxTries }),
+        )
+        .toSorted((a, b) => a.steps.length - b.steps.length) as [Shrunk];
+      const [byHistory] = find(bug, hunt, 1, HISTORY_SEEDS, { ...options, checkEvery: 0 });
+      const { kind, name } = small.failure;
+      rows.push([
+        bug.zoo,
+        bug.name,
+        String(found[0]?.seed),
+        byHistory ? `seed ${byHistory.seed}` : '–',
+        name,
+        String(small.steps.length),
+        SHORTEST[bug.zoo] ?? '–',
+      ]);
+      write(bug, hunt, small);
+      const again = againWith({ ...options, settle: kind === 'progress' });
+      const { failure } = replay(protocol, small.config, small.steps, again);
+      expect(failure).toMatchObject({ kind, name });
+      const real = replay(protocol, { ...small.config, bugs: [] }, small.steps, again);
+      expect(real.failure).toBeUndefined();
+      expect(small.steps.length).toBeLessThanOrEqual(40);
+    },
+  );
 });

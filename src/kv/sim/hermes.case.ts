@@ -1,4 +1,4 @@
-/** What the property tests over the Hermes machine share: the swarm, the judge, how a failure is told. */
+/** Shared code for the Hermes property tests: scenario generation, history checking and failure reports. */
 import type { Protocol } from '../protocols/protocol.ts';
 import { checkHistory } from '../../checkers/check.ts';
 import type { History } from '../../history/event.ts';
@@ -12,10 +12,10 @@ import { againWith, type Run, type RunOptions, simulate } from './simulate.case.
 import type { World } from './world.ts';
 import type { KeyKind } from './world-config.ts';
 
-/** Options of the machine that every seed draws anew. */
+/** The protocol options that are randomized for each seed. */
 export const DRAWN = ['o1', 'o2', 'o3', 'x1', 'x3', 'x4', 'coalesce', 'retry'] as const;
 
-/** Two opinions: that of the checkers, and that of the search written for tests. They must agree. */
+/** Checks a history with both the production checkers and the test's reference search, which must agree. */
 function judge(history: History, world: World): string | undefined {
   const second = notLinearizable(history);
   const first = objection(history, world.config.keys);
@@ -26,13 +26,13 @@ function judge(history: History, world: World): string | undefined {
   return first;
 }
 
-/** Too many open operations to search through: neither good nor bad, but it may not happen often. */
+/** Marks a history with too many concurrent operations to search. This is not a failure, but it must be rare. */
 const UNDECIDED = 'undecided';
 export const undecided = { histories: 0 };
-/** Configurations that a search may visit: a few milliseconds. */
+/** The search limit, which corresponds to a few milliseconds. */
 const LIMITS = { steps: 20_000 };
 
-/** What the checkers have against it; keys of one kind at a time, since each has its model. */
+/** Returns the anomaly that the checkers find, if any. Each key type is checked separately with its own model. */
 function objection(history: History, kinds: readonly KeyKind[]): string | undefined {
   for (const model of ['register', 'append-list'] as const) {
     const ofModel = (key: unknown): boolean =>
@@ -53,19 +53,19 @@ function objection(history: History, kinds: readonly KeyKind[]): string | undefi
 
 export const OPTIONS: RunOptions = { judge };
 
-/** Hermes in one view for ever: the data path alone. */
+/** The Hermes data path with a fixed view. */
 export const FIXED: Protocol = hermesDataPath;
 
-/** Hermes whose views are steps, and what its runs are judged by. */
+/** The Hermes data path with scripted view changes, and the options for checking its runs. */
 export const SCRIPTED: Protocol = { ...withScript(hermesDataPath), name: 'hermes-scripted' };
 export const SCRIPTED_OPTIONS: RunOptions = { ...OPTIONS, heal: spreadLatestView };
 
-/** The swarm: 3 or 5 nodes, all options drawn, fixed membership. */
+/** Generates a scenario with 3 or 5 nodes, random options and fixed membership. */
 export function swarm(seed: number, limits: ScenarioLimits = {}): Scenario {
   return drawScenario(seed, { drawnOptions: DRAWN, ...limits });
 }
 
-/** Runs a scenario once more, keeps its steps, and makes them few. */
+/** Reruns a scenario while recording its steps, and shrinks them. */
 export function shrunk(
   protocol: Protocol,
   scenario: Scenario,
@@ -77,7 +77,7 @@ export function shrunk(
   return shrink(protocol, run, againWith(options));
 }
 
-/** Runs a scenario that must stand; if it does not, throws its shrunk steps. */
+/** Runs a scenario that must pass. If it fails, the error contains the shrunk steps. */
 export function mustStand(
   protocol: Protocol,
   scenario: Scenario,

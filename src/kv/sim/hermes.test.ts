@@ -1,8 +1,8 @@
 /**
- * Random requests, random faults, random options: the Hermes machine keeps its invariants after
- * every step, its clients see one copy, and once everything is healed all comes to rest.
+ * With random requests, faults and options, Hermes must preserve its invariants after every step, be linearizable, and
+ * quiesce once all faults are healed.
  *
- * A failure prints its shrunk steps; put them into `found/`.
+ * A failure prints its shrunk steps, which belong in `found/`.
  */
 import { describe, expect, test } from 'vitest';
 import { cases, TEST_SEED } from '../../base/cases.case.ts';
@@ -20,7 +20,7 @@ import type { World } from './world.ts';
 
 const COUNTED = ['replays', 'doomed', 'helps', 'retransmissions', 'coalesced', 'aborted'] as const;
 
-/** What runs had in them, so that standing them means something. */
+/** Counts the situations that the runs covered, to show that passing them is meaningful. */
 class Coverage {
   ok = 0;
   readonly counters = new Map<string, number>(COUNTED.map((name) => [name, 0]));
@@ -63,7 +63,7 @@ test(`passes the seeds from ${TEST_SEED} on`, { timeout: cases(180_000) }, () =>
     runs(seed, { nodes: [2, 3, 3, 4, 5], views: seed % 3 === 0, keys: [1, 4], clients: [2, 12] });
 });
 
-test('a failing seed names itself and prints its steps', () => {
+test('reports the seed and the steps of a failure', () => {
   const limits = { nodes: [3], bugs: ['read-while-invalid'] };
   const hunt = (): void => {
     for (let seed = 1; seed <= 100; seed++) runs(seed, limits);

@@ -1,4 +1,4 @@
-/** One simulated node: the state of its machine, its timers and its disk. It receives the effects of the machine. */
+/** One simulated node, which holds a state machine's state, timers and disk and receives its effects. */
 import { assert } from '../../base/assert.ts';
 import { MAX_NODES } from '../../base/node-name.ts';
 import type { NodeId, NodeRef, Result } from '../../base/operation.ts';
@@ -6,20 +6,20 @@ import { Disk } from '../protocols/disk.ts';
 import type { Effects, ProtocolEvent, TimerId } from '../protocols/machine.ts';
 import type { Armed, Envelope, Watcher } from './watcher.ts';
 
-/** An answer that waits for the disk. */
+/** A response that is waiting for the disk. */
 interface Answer {
   readonly id: number;
   readonly result: Result;
 }
 
-/** The most messages of one step to one receiver. */
+/** The maximum number of messages that one step may send to one receiver. */
 export const SENDS_PER_STEP = 4096;
 
-/** What a host needs from the world. */
+/** The interface of the world that a host uses. */
 export interface Surroundings {
   readonly watcher: Pick<Watcher, 'armed'>;
   nowUs(node: NodeId): number;
-  /** True time at which the clock of the node will show `localUs`. */
+  /** Returns the true time at which the node's clock will read `localUs`. */
   trueUs(node: NodeId, localUs: number): number;
   envelope(from: Host, to: NodeId, nth: number, message: unknown): Envelope;
   post(envelope: Envelope): void;
@@ -30,15 +30,15 @@ export interface Surroundings {
 export class Host implements Effects<unknown, unknown> {
   readonly id: NodeId;
   readonly timers = new Map<TimerId, Armed>();
-  /** True: nobody listens to events, so a machine need not make them. */
+  /** Whether events have no listener, so that the state machine may skip them. */
   readonly quiet: boolean;
-  /** The ids of nodes in its configuration. */
+  /** The node ids in its configuration. */
   readonly members: readonly NodeId[];
   state: unknown = undefined;
-  /** Its present or last incarnation; 0: it never ran. */
+  /** The current or most recent incarnation, whose number is 0 if the node has never run. */
   ref: NodeRef;
   up = false;
-  /** Local time of its last step, for planted bug M34. */
+  /** The local time of its last step, for bug M34. */
   cachedUs: number | undefined;
   readonly disk = new Disk<Envelope | Answer>();
   wantsRebirth = false;
@@ -57,21 +57,21 @@ export class Host implements Effects<unknown, unknown> {
     return this.ref.inc;
   }
 
-  /** A new life begins. */
+  /** Starts a new incarnation. */
   live(incarnation: number): void {
     this.ref = { id: this.id, inc: incarnation };
     this.up = true;
     this.cachedUs = undefined;
   }
 
-  /** Called before each step: messages are numbered from 0 again. */
+  /** Resets the message numbering at the start of a step. */
   begin(): void {
     this.#sends.fill(0);
   }
 
   send(to: NodeId, message: unknown, after: number = this.disk.lsn): void {
     const nth = this.#sends[to]!++;
-    assert(nth < SENDS_PER_STEP, 'a step sends less than 4096 messages to one node');
+    assert(nth < SENDS_PER_STEP, 'A step must send fewer than 4096 messages to one node');
     const envelope = this.#world.envelope(this, to, nth, message);
     if (this.disk.passes(after, envelope)) this.#world.post(envelope);
   }
@@ -97,7 +97,7 @@ export class Host implements Effects<unknown, unknown> {
     this.#arm(timer, this.#world.nowUs(this.id) + inUs);
   }
 
-  /** The clock was changed: timers are due at other true times. */
+  /** Reschedules all timers after the clock has changed. */
   rearm(): void {
     for (const { timer, localUs } of [...this.timers.values()]) this.#arm(timer, localUs);
   }
@@ -117,14 +117,14 @@ export class Host implements Effects<unknown, unknown> {
     this.#world.happened(this.id, event);
   }
 
-  /** Sends what waited for records that are on disk now. */
+  /** Performs the effects whose records have become durable. */
   release(): void {
     for (const effect of this.disk.release())
       if ('result' in effect) this.#world.answer(effect.id, effect.result);
       else this.#world.post(effect);
   }
 
-  /** The process ended: its memory is lost, and what was not on disk. */
+  /** Discards the timers and unsynced records when the process terminates. */
   lose(): void {
     this.timers.clear();
     this.disk.lose();

@@ -1,6 +1,6 @@
 /**
- * What is found by looking at what a step concerned is what looking at everything after every step finds,
- * and at the same step: on sound runs and with every planted bug.
+ * Incremental invariant checking must find the same violation at the same step as checking everything after every step,
+ * both without bugs and with each injectable bug.
  */
 import { describe, expect, test } from 'vitest';
 import { MEMBERSHIP_BUGS } from '../protocols/hermes/membership-bugs.ts';
@@ -12,7 +12,7 @@ import { type RunOptions, simulate } from './simulate.case.ts';
 
 const SEEDS = 12;
 
-/** Seeds that fail with the bug. */
+/** Compares both checking modes, and returns the number of seeds that fail with the bug. */
 function compare(
   protocol: Protocol,
   options: RunOptions,
@@ -35,8 +35,8 @@ function compare(
 const SMALL = { nodes: [3], keys: [1, 3], requests: [20, 60] } as const;
 const bugs = SCRIPTED.bugs.map(({ name }) => name);
 
-describe('looking at little finds what looking at everything finds', () => {
-  test.each([[], ...bugs.map((name) => [name])])('views as steps: %s', (...names) => {
+describe('incremental checking finds the same violations as full checking', () => {
+  test.each([[], ...bugs.map((name) => [name])])('with scripted views: %s', (...names) => {
     const planted = names.filter((name) => typeof name === 'string');
     const failed = compare(SCRIPTED, { ...SCRIPTED_OPTIONS, settle: false }, (seed) =>
       swarm(seed, { ...SMALL, views: true, bugs: planted }),
@@ -44,11 +44,14 @@ describe('looking at little finds what looking at everything finds', () => {
     if (planted.length === 0) expect(failed).toBe(0);
   });
 
-  test.each([[], ...MEMBERSHIP_BUGS.map(({ name }) => [name])])('a membership: %s', (...names) => {
-    const planted = names.filter((name) => typeof name === 'string');
-    const failed = compare(RELIABLE, { ...RELIABLE_OPTIONS, settle: false }, (seed) =>
-      drawMembership(seed, { ...SMALL, bugs: planted }),
-    );
-    if (planted.length === 0) expect(failed).toBe(0);
-  });
+  test.each([[], ...MEMBERSHIP_BUGS.map(({ name }) => [name])])(
+    'with the membership service: %s',
+    (...names) => {
+      const planted = names.filter((name) => typeof name === 'string');
+      const failed = compare(RELIABLE, { ...RELIABLE_OPTIONS, settle: false }, (seed) =>
+        drawMembership(seed, { ...SMALL, bugs: planted }),
+      );
+      if (planted.length === 0) expect(failed).toBe(0);
+    },
+  );
 });

@@ -1,28 +1,27 @@
 /**
- * Checks the invariants of a world after its steps. Usually it looks only at what the steps concerned, and at
- * everything after steps that may concern all. The result, and when it is found, is the same as if it always looked at
- * everything.
+ * Checks a world's invariants after its steps. It normally checks only what the steps touched, and checks everything
+ * after a step that may affect everything. It finds the same violation at the same step as a full check would.
  */
 import type { NodeId } from '../../base/operation.ts';
 import type { Invariant, ProtocolEvent, GlobalState } from '../protocols/machine.ts';
 import type { Violation } from '../protocols/model/model.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 
-/** The world that is checked. It changes between checks. */
+/** A live view of the world being checked. */
 export interface Sight {
-  /** States of the nodes that are up: another list whenever other nodes are. */
+  /** The states of the running nodes. It is a new array whenever that set changes. */
   readonly states: readonly unknown[];
-  /** Messages under way. */
+  /** The messages in flight. */
   readonly inFlight: ReadonlyMap<number, { readonly message: unknown }>;
   readonly atUs: number;
-  /** First true time at which the clock of a node shows `us`, if it keeps its present rate. */
+  /** Returns the first true time at which a node's clock reads `us`, assuming that its rate stays the same. */
   trueUs(node: NodeId, us: number): number;
 }
 
 interface Named {
   readonly name: string;
   readonly invariant: Invariant<unknown, unknown, unknown>;
-  /** True: steps on keys can break it. */
+  /** Whether a step that touches a key can violate it. */
   readonly ofKeys: boolean;
 }
 
@@ -31,18 +30,18 @@ export class InvariantWatch {
   readonly #every: number;
   readonly #ghost: unknown;
   readonly #invariants: readonly Named[];
-  /** Events without a key, and the invariants that each can break. */
+  /** Maps keyless events to the invariants that they can violate. */
   readonly #events: Readonly<Record<string, readonly string[]>>;
   readonly #all: GlobalState<unknown, unknown, unknown>;
   readonly #part: GlobalState<unknown, unknown, unknown>;
-  /** Since the last check: nodes, keys and invariants concerned, messages sent, and whether all are concerned. */
+  /** The nodes, keys and invariants affected and the messages sent since the last check. */
   readonly #nodes: unknown[] = [];
   readonly #keys: string[] = [];
   readonly #names: string[] = [];
   readonly #sent: unknown[] = [];
   #wide = true;
 
-  /** `every`: number of steps between checks. */
+  /** `every` is the number of steps between checks. */
   constructor(protocol: Protocol, every: number, sight: Sight) {
     const { ghost, invariants, concerns } = protocol.machine;
     this.#protocol = protocol;
@@ -75,17 +74,17 @@ export class InvariantWatch {
     if (key !== undefined) this.concerns(key);
   }
 
-  /** A step was about this key. */
+  /** Records that a step touched this key. */
   concerns(key: string): void {
     if (this.#keys.at(-1) !== key) this.#keys.push(key);
   }
 
-  /** A step may have concerned everything. */
+  /** Records that a step may have affected everything. */
   concernsAll(): void {
     this.#wide = true;
   }
 
-  /** Called after each step of a node. Returns the invariant that is broken. */
+  /** Runs after each step of a node and returns the violation, if any. */
   stepped(step: number, state: unknown): Violation | undefined {
     if (this.#nodes.at(-1) !== state) this.#nodes.push(state);
     if (step % this.#every !== 0) return undefined;
@@ -98,7 +97,7 @@ export class InvariantWatch {
     return found;
   }
 
-  /** Checks everything. */
+  /** Checks all invariants on the whole state. */
   all(): Violation | undefined {
     for (const { name, invariant } of this.#invariants) {
       const message = invariant(this.#all);
@@ -120,7 +119,7 @@ export class InvariantWatch {
   }
 }
 
-/** The world as invariants see it. Made once; it always shows the present state. */
+/** The world as invariants see it. It is created once and always reflects the current state. */
 class Seen implements GlobalState<unknown, unknown, unknown> {
   readonly ghost: unknown;
   readonly lately: GlobalState<unknown, unknown, unknown>['lately'];
@@ -146,7 +145,7 @@ class Seen implements GlobalState<unknown, unknown, unknown> {
     return this.#sight.atUs;
   }
 
-  /** Never earlier than now: a clock that was changed does not tell when it showed an earlier time. */
+  /** The result is never in the past, because a clock that was changed cannot be mapped back in time. */
   trueUs(node: NodeId, us: number): number {
     return Math.max(this.#sight.atUs, this.#sight.trueUs(node, us));
   }

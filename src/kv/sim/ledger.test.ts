@@ -3,7 +3,7 @@ import { Ledger, PROCESS_STRIDE } from './ledger.ts';
 
 const READ = { f: 'read', key: 0, value: null } as const;
 
-test('a client without an answer goes on as another process, and its old one may still end', () => {
+test('a client with a pending request continues as a new process, and the old one may still complete', () => {
   const ledger = new Ledger();
   ledger.invoke(1, 2, 0, { f: 'write', key: 0, value: 5 }, 10);
   expect(ledger.complete(1, { type: 'info', error: 'timeout' }, 20)).toBe(true);

@@ -1,12 +1,12 @@
 /**
- * The history of a simulated run: what its clients saw. A client is one process until it is left without an answer;
- * then it goes on as another one (Jepsen's rule: a process has at most one operation open).
+ * Records the client history of a simulated run. A client keeps its process id until it abandons a request, and then
+ * continues under a new one, following Jepsen's rule that a process has at most one pending operation.
  */
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeId, Op, Outcome } from '../../base/operation.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
 
-/** Clients are numbered below this. The later processes of a client have its number plus multiples of this. */
+/** Client ids are below this value. A client's later process ids are its id plus multiples of it. */
 export const PROCESS_STRIDE = 10_000;
 
 interface Open {
@@ -19,17 +19,17 @@ interface Open {
 export class Ledger {
   readonly events: HistoryEvent[] = [];
   readonly #open = new Map<number, Open>();
-  /** The present process of a client; absent: the client's own number. */
+  /** The current process id of each client. The default is the client's id. */
   readonly #process = new Map<number, number>();
   readonly #busy = new Set<number>();
   readonly #keeps: boolean;
 
-  /** @param keeps false: what is open is known, what was is forgotten */
+  /** @param keepsHistory Whether to record events. If false, only the pending requests are tracked. */
   constructor(keeps = true) {
     this.#keeps = keeps;
   }
 
-  /** Requests without an answer so far, by id. */
+  /** The pending requests by id. */
   get open(): ReadonlyMap<number, { readonly node: NodeId; readonly op: Op }> {
     return this.#open;
   }
@@ -42,7 +42,7 @@ export class Ledger {
     this.#push('invoke', process, node, op, atUs, {});
   }
 
-  /** Records the answer. False: the request is not open, or was answered before. */
+  /** Records a completion. Returns false if the request is not pending. */
   complete(id: number, outcome: Outcome, atUs: number): boolean {
     const open = this.#open.get(id);
     if (!open) return false;
@@ -59,7 +59,7 @@ export class Ledger {
     return this.#open.get(id)?.op;
   }
 
-  /** The history so far. An invocation without completion is open for ever: `info`. */
+  /** Returns the history so far. An invocation without a completion is indeterminate (`info`). */
   history(): History {
     return { header: { hermes: 1, initial: null }, events: this.events, nemesis: [] };
   }

@@ -1,7 +1,7 @@
 /**
- * A second opinion on histories, for tests: is there an order of the operations of each key that a
- * single copy could have answered so? Depth-first over the open operations, with memory; written for
- * short histories and to be read, and sharing nothing with the checkers proper.
+ * An independent linearizability checker for tests. It runs a memoized depth-first search over the concurrent
+ * operations of each key. It is written for short histories and for clarity, and shares no code with the production
+ * checkers.
  */
 import type { Op, Value } from '../../base/operation.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
@@ -10,11 +10,11 @@ interface Call {
   readonly op: Op;
   readonly call: number;
   readonly ret: number;
-  /** Absent: nobody knows what it would have answered. */
+  /** The completion event, or undefined if the operation is indeterminate. */
   readonly answer: HistoryEvent | undefined;
 }
 
-/** Says which key cannot be ordered, or undefined. */
+/** Describes the first key that is not linearizable, if any. */
 export function notLinearizable(history: History): string | undefined {
   for (const [key, calls] of callsByKey(history))
     if (!orderable(calls))
@@ -47,10 +47,10 @@ function callsByKey(history: History): Map<unknown, Call[]> {
   return byKey;
 }
 
-/** A history that needs more is left to the checkers proper. */
+/** A history that needs more states is left to the production checkers. */
 const MOST_STATES = 5000;
 
-/** Wing and Gong's search with Lowe's memory of (what is done, value). */
+/** Wing and Gong's search, with Lowe's memoization of (linearized operations, value). */
 function orderable(calls: readonly Call[]): boolean {
   const known = new Set<string>();
   const done = new Uint8Array(calls.length);
@@ -60,7 +60,7 @@ function orderable(calls: readonly Call[]): boolean {
     const seen = `${String.fromCharCode(...done)}${JSON.stringify(value)}`;
     if (known.has(seen)) return false;
     known.add(seen);
-    // Too much to search: not judged here.
+    // The search space is too large, so this checker accepts the history.
     if (known.size > MOST_STATES) return true;
     const firstReturn = Math.min(...calls.filter((_, i) => !done[i]).map((c) => c.ret));
     for (const [i, c] of calls.entries()) {
@@ -78,7 +78,7 @@ function orderable(calls: readonly Call[]): boolean {
   return search(null);
 }
 
-/** The value after an operation, or undefined: it cannot have answered so here. */
+/** Returns the value after an operation, or undefined if its result is impossible in this state. */
 function after(value: Value, { op, answer }: Call): Value | undefined {
   const list = Array.isArray(value) ? (value as Value[]) : [];
   const result = answer?.result;
@@ -110,7 +110,7 @@ function after(value: Value, { op, answer }: Call): Value | undefined {
   }
 }
 
-/** An empty list, and 0 of a counter, are what absence reads as. */
+/** An absent key reads as an empty list, or as 0 for a counter. */
 function same(a: Value, b: Value): boolean {
   return JSON.stringify(a) === JSON.stringify(b) || (isNothing(a) && isNothing(b));
 }

@@ -1,4 +1,4 @@
-/** The limit on events: a timer cycle exceeds it, and heavy client traffic or long runs do not. */
+/** A timer cycle must exceed the event limit, whereas heavy client traffic and long runs must not. */
 import { expect, test } from 'vitest';
 import { timingOf } from '../protocols/protocol.ts';
 import { solo } from '../protocols/solo/solo.ts';

@@ -9,13 +9,13 @@ import { messageText } from '../trace/tracer.ts';
 import type { Pending } from './driver.ts';
 import type { World } from './world.ts';
 
-/** Number of events over which the event rate is measured. Shorter bursts are ignored. */
+/** The number of events over which the event rate is measured. Shorter bursts are ignored. */
 const WINDOW = 1_000_000;
-/** Number of events after an overloaded window that are classified for the report. */
+/** The number of events after an overloaded window that are classified for the report. */
 const SAMPLE = 10_000;
-/** Number of classes of events that the report lists. */
+/** The number of event classes that the report lists. */
 const LISTED = 4;
-/** Events allowed per pair of nodes, for each client request and for each `TICK_US`. Protocols need about one. */
+/** The events allowed per pair of nodes, for each client request and for each `TICK_US`. Protocols need about one. */
 const EVENTS_PER_PAIR = 100;
 const TICK_US = 10_000;
 
@@ -26,7 +26,7 @@ export class LivelockDetector {
   #events = 0;
   #requests = 0;
   #startUs = 0;
-  /** Set once a window has exceeded the limit. */
+  /** The description of the first window that exceeded the limit. */
   #overload: string | undefined;
   readonly #sample = new Map<string, { times: number; readonly example: string }>();
 

@@ -1,9 +1,9 @@
 /**
- * Every planted bug of views, leases and rejoin is found: by the property test within a bounded
- * number of seeds, or where chance is not enough by a script that goes straight to it. Each does no
- * harm to the real machine on the same schedule.
+ * Every injectable bug of views, leases and rejoining must be detected, either by the property test within a bounded
+ * number of seeds or, if it is too rare, by a dedicated script. The same schedule must pass without the bug.
  *
- * Prints a table: where, what broke, and whether the history alone shows it among the first seeds.
+ * The test prints a table with the seed, the violation, and whether the history alone exposes the bug within the first
+ * seeds.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { afterAll, describe, expect, test } from 'vitest';
@@ -17,10 +17,10 @@ import {
 import type { Scenario } from './scenario.case.ts';
 import { type RunOptions, simulate } from './simulate.case.ts';
 
-/** What a bug needs to be reached by chance. */
+/** The scenario limits that let random search reach a bug. */
 interface Hunt extends MembershipLimits {
   readonly seeds: number;
-  /** It makes something wait for ever, and nothing else. */
+  /** Whether the bug violates only liveness. */
   readonly stuck?: boolean;
 }
 
@@ -39,7 +39,7 @@ const HUNTS: Readonly<Record<string, Hunt>> = {
 };
 
 const folder = new URL('../protocols/hermes/scripts/', import.meta.url);
-/** Blocks of all scripts: a world and what happens in it. */
+/** The blocks of all script files. */
 const blocks = readdirSync(folder)
   .filter((file) => file.endsWith('.txt'))
   .flatMap((file) => readFileSync(new URL(file, folder), 'utf8').split(/\n{2,}/));
@@ -64,7 +64,7 @@ afterAll(() => {
 });
 
 const hunted = MEMBERSHIP_BUGS.filter(({ zoo }) => zoo in HUNTS);
-/** A bug of the host's clock: it shows in real processes alone (`kv/server/leases.cluster.test.ts`). */
+/** This bug is in the host's clock handling, so only real processes expose it (`kv/server/leases.cluster.test.ts`). */
 const OF_THE_HOST = 'M34';
 const scripted = MEMBERSHIP_BUGS.filter(({ zoo }) => !(zoo in HUNTS) && zoo !== OF_THE_HOST);
 
@@ -72,26 +72,30 @@ describe.each(hunted)('$zoo $name', ({ zoo, name }) => {
   const limits = HUNTS[zoo] as Hunt;
   const options = limits.stuck ? STUCK : FAST;
 
-  test('is found by chance, and its schedule does no harm', { timeout: 120_000 }, () => {
-    const scenario = hunt(name, limits, options);
-    expect(scenario, `not found in ${limits.seeds} seeds`).toBeDefined();
-    const { failure } = simulate(RELIABLE, scenario!, options);
-    const sound = { ...scenario!, world: { ...scenario!.world, bugs: [] } };
-    expect(simulate(RELIABLE, sound, options).failure).toBeUndefined();
-    const few = { ...limits, seeds: Math.min(60, limits.seeds) };
-    const alone = limits.stuck ? undefined : hunt(name, few, { ...FAST, checkEvery: 0 });
-    const byHistory = alone === undefined ? '–' : `seed ${alone.seed}`;
-    rows.push([zoo, name, `seed ${scenario!.seed}`, failure!.name, byHistory]);
-  });
+  test(
+    'is detected by random search, and its schedule passes without the bug',
+    { timeout: 120_000 },
+    () => {
+      const scenario = hunt(name, limits, options);
+      expect(scenario, `not found in ${limits.seeds} seeds`).toBeDefined();
+      const { failure } = simulate(RELIABLE, scenario!, options);
+      const sound = { ...scenario!, world: { ...scenario!.world, bugs: [] } };
+      expect(simulate(RELIABLE, sound, options).failure).toBeUndefined();
+      const few = { ...limits, seeds: Math.min(60, limits.seeds) };
+      const alone = limits.stuck ? undefined : hunt(name, few, { ...FAST, checkEvery: 0 });
+      const byHistory = alone === undefined ? '–' : `seed ${alone.seed}`;
+      rows.push([zoo, name, `seed ${scenario!.seed}`, failure!.name, byHistory]);
+    },
+  );
 });
 
 describe.each(scripted)('$zoo $name', ({ zoo, name }) => {
-  test('has a script in which it shows', () => {
+  test('is reproduced by a script', () => {
     const block = blocks.find((text) => text.includes(` bug=${name}`));
     expect(block, `no script with bug=${name}`).toBeDefined();
     const broken = [...block!.matchAll(/^!! (\w+):/gm)].map(([, id]) => id);
     rows.push([zoo, name, 'script', broken.join(' ') || 'progress', '–']);
-    // M40 breaks nothing: its reader replays for ever.
+    // M40 violates no invariant; its reader just replays forever.
     expect(broken.length > 0 || zoo === 'M40').toBe(true);
   });
 });

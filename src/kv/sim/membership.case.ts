@@ -1,6 +1,6 @@
 /**
- * What a seed means where members come and go: the swarm of `scenario.ts` with faults around the
- * times that matter to leases and suspicion, and with nodes that leave, come back, or are new.
+ * Generates scenarios with dynamic membership. It extends `scenario.case.ts` with faults timed around lease and
+ * suspicion timeouts, and with nodes that leave, rejoin or are added.
  */
 import type { MembershipTiming } from '../protocols/membership/timing.ts';
 import { random, type Random } from '../../base/random.ts';
@@ -19,7 +19,7 @@ import type { World } from './world.ts';
 
 export const RELIABLE = hermes;
 
-/** Kinds of faults that a seed may draw; those of a run are a random part of them. */
+/** The fault types. Each run uses a random subset of them. */
 export type Trouble = 'crash' | 'stall' | 'cut' | 'leave' | 'disk';
 const TROUBLES: readonly Trouble[] = ['crash', 'stall', 'cut', 'leave', 'disk'];
 
@@ -27,7 +27,7 @@ export interface MembershipLimits extends Omit<ScenarioLimits, 'views' | 'crashe
   readonly troubles?: readonly Trouble[];
 }
 
-/** The scenario of a seed. */
+/** Generates the scenario for a seed. */
 export function drawMembership(seed: number, limits: MembershipLimits = {}): Scenario {
   const base = drawScenario(seed, { requests: [30, 90], deadlines: false, ...limits });
   const of = random(seed).split('membership');
@@ -49,7 +49,7 @@ export function drawMembership(seed: number, limits: MembershipLimits = {}): Sce
     endUs: Math.min(2 * lengthUs, 200 * timing.heartbeatUs),
     deadlineUs: of.split('deadline').pick([2, 20]) * timing.suspectUs,
     backOffUs: Math.ceil(timing.heartbeatUs / 2),
-    // From what nobody notices to what outlasts suspicion.
+    // The fsync latency ranges from negligible to longer than the suspicion timeout.
     fsyncUs: of.split('fsync').pick([1, 1, 1, 4, 16]) * timing.heartbeatUs,
     disturbances: drawTroubles(of.split('troubles'), {
       nodes,
@@ -61,7 +61,10 @@ export function drawMembership(seed: number, limits: MembershipLimits = {}): Sce
   };
 }
 
-/** Heartbeats against a one-way delay of `unitUs`; leases and suspicion against each other. */
+/**
+ * Draws the heartbeat interval relative to the one-way delay `unitUs`, and the lease and suspicion timeouts relative to
+ * each other.
+ */
 function drawTiming(random: Random, base: Timing, unitUs: number): MembershipTiming {
   const heartbeatUs = random.pick([4, 10]) * unitUs;
   const leaseUs = random.pick([4, 8]) * heartbeatUs;
@@ -99,7 +102,7 @@ const DRAW: Readonly<Record<Trouble, (random: Random, times: Times) => Disturban
       ...drawWhen(random, times),
     },
   ],
-  /** Of a minority of the acceptors, the last ones, over the whole run. */
+  /** Disk losses affect only a fixed minority of the acceptors, those with the highest ids. */
   disk(random, times) {
     const minority = Math.floor((times.acceptors - 1) / 2);
     if (minority === 0) return [];
@@ -132,7 +135,10 @@ const DRAW: Readonly<Record<Trouble, (random: Random, times: Times) => Disturban
   },
 };
 
-/** From the first view on; as long as a few heartbeats, a lease, a suspicion, or much longer. */
+/**
+ * Draws a start after the first view, and a duration near a few heartbeats, a lease, a suspicion timeout, or much
+ * longer.
+ */
 function drawWhen(random: Random, { timing, lengthUs }: Times): { atUs: number; forUs: number } {
   const { heartbeatUs, leaseUs, suspectUs } = timing;
   const about = random.pick([heartbeatUs, leaseUs, leaseUs, suspectUs, suspectUs, 5 * suspectUs]);
@@ -144,7 +150,9 @@ function drawWhen(random: Random, { timing, lengthUs }: Times): { atUs: number; 
 
 type Link = readonly [NodeId, NodeId];
 
-/** Which links carry nothing: both or one direction, of a node, a half, a pair, or all but a bridge. */
+/**
+ * Draws the links to cut, in one or both directions: around a node, between halves, for a pair, or all but a bridge.
+ */
 function drawShape(random: Random, nodes: number): readonly Link[] {
   const ids = random.shuffle(Array.from({ length: nodes }, (_, id) => id));
   const size = random.pick([1, Math.floor(nodes / 2), Math.ceil(nodes / 2)]);
@@ -180,7 +188,7 @@ interface Member {
   readonly membership: { readonly chosen: { readonly full: readonly NodeRef[]; epoch: number } };
 }
 
-/** The latest view that any living node knows. */
+/** Returns the latest view that any running node knows. */
 export function finalView(world: World): { readonly full: readonly NodeRef[]; epoch: number } {
   return world.hosts
     .filter((host) => host.up)
@@ -188,7 +196,7 @@ export function finalView(world: World): { readonly full: readonly NodeRef[]; ep
     .reduce((a, b) => (b.epoch > a.epoch ? b : a));
 }
 
-/** Nobody holds the data any more, and some node says so. */
+/** Reports whether some node has declared the data lost. */
 export function isLost(world: World): boolean {
   return world.hosts.some(({ id, up, state }) => {
     const status = world.protocol.machine.status(state, world.nowUs(id));
@@ -196,10 +204,7 @@ export function isLost(world: World): boolean {
   });
 }
 
-/**
- * A run that ends LOST is right only if the faults took the memory of every full member of the
- * latest view.
- */
+/** A run may end in LOST only if faults destroyed the memory of every full member of the latest view. */
 function unjustLoss(world: World): string | undefined {
   if (!isLost(world)) return undefined;
   const view = finalView(world);
@@ -209,7 +214,7 @@ function unjustLoss(world: World): string | undefined {
   return alive && `LOST in epoch ${view.epoch}, but n${alive.id + 1} did not crash`;
 }
 
-/** How such runs are judged. */
+/** The options for checking these runs. */
 export const RELIABLE_OPTIONS: RunOptions = {
   rejoins: true,
   maxSettleSteps: 200_000,

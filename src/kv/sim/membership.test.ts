@@ -1,7 +1,7 @@
 /**
- * Crashes, restarts, stalls around lease and suspicion times, cuts of all shapes, clocks that drift,
- * nodes that leave and come back: views are agreed on, leases hold, nothing is lost that was
- * promised, and once everything is healed every node serves again (invariants I1 to I13, M1 to M7).
+ * Under crashes, restarts, stalls near lease and suspicion timeouts, partitions, clock drift and membership changes,
+ * nodes must agree on views, respect leases, lose no acknowledged write, and all serve again after healing (invariants
+ * I1 to I13 and M1 to M7).
  *
  * A failure prints its shrunk steps.
  */
@@ -25,7 +25,7 @@ import type { World } from './world.ts';
 
 const COUNTED = ['replays', 'chunks', 'dropped', 'retransmissions', 'commits', 'rmws'] as const;
 
-/** What runs had in them, so that standing them means something. */
+/** Counts the situations that the runs covered, to show that passing them is meaningful. */
 class Coverage {
   runs = 0;
   views = 0;
@@ -74,14 +74,14 @@ describe('fixed seeds', () => {
     expect(seen.crashes).toBeGreaterThan(seeds / 2);
     expect(seen.ok).toBeGreaterThan(seeds * 10);
     expect(seen.unknown).toBeGreaterThan(seeds / 10);
-    // Right where the faults took the memory of every full member; that must stay rare.
+    // LOST is correct if faults destroyed the memory of every full member, but it must stay rare.
     expect(seen.lost).toBeLessThan(seeds / 6);
     for (const [name, count] of seen.counters) expect(count, name).toBeGreaterThan(seeds / 2);
   });
 });
 
 test(
-  'a run is the same when the state is saved and loaded after every step',
+  'a run is unchanged when the state is saved and loaded after every step',
   { timeout: 120_000 },
   () => {
     const { machine } = RELIABLE;
@@ -125,7 +125,7 @@ test(`passes the seeds from ${TEST_SEED} on`, { timeout: cases(180_000) }, () =>
     stands(seed, { nodes: [3, 3, 4, 5], keys: [1, 4], clients: [2, 10] });
 });
 
-test('without faults the first view stays, and everybody serves', () => {
+test('keeps the first view and serves on all nodes when there are no faults', () => {
   for (let seed = 1; seed <= 20; seed++) {
     const scenario = drawMembership(seed, { nodes: [3, 5], troubles: [] });
     const links = scenario.links.map((law) => ({
@@ -140,7 +140,7 @@ test('without faults the first view stays, and everybody serves', () => {
   }
 });
 
-test('when the memory of every full member is lost, all nodes say so, and nothing is served', () => {
+test('reports LOST on all nodes and serves nothing when every full member loses its memory', () => {
   const calm = drawMembership(1, { nodes: [3], troubles: [] });
   const { heartbeatUs } = calm.world.timing as MembershipTiming;
   const atUs = 10 * heartbeatUs;

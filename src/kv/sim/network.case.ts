@@ -1,4 +1,4 @@
-/** Networks for tests. */
+/** Network models for tests. */
 import type { NodeId } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import { type Carrier, happens, type LinkLaw, Network } from './network.ts';
@@ -6,11 +6,11 @@ import type { Ratio } from '../../harness/plan/sim-conditions.ts';
 
 export interface LossyLaw extends LinkLaw {
   readonly loss: Ratio;
-  /** This part of the messages arrives twice, each copy with its own delay. */
+  /** The fraction of messages that are duplicated. Each copy has its own delay. */
   readonly repeat: Ratio;
 }
 
-/** Nothing goes wrong: 100 µs, in order. */
+/** A reliable, ordered link with a delay of 100 µs. */
 export const CALM: LossyLaw = {
   minUs: 100,
   spanUs: 0,
@@ -26,13 +26,13 @@ interface Link {
   readonly calm: Network;
 }
 
-/** Also loses and repeats messages, by a law of its own for each link. */
+/** A network that also loses and duplicates messages, with a separate model for each link. */
 export class LossyNetwork implements Carrier {
   readonly #nodes: number;
   readonly #random: Random;
   readonly #links: readonly Link[];
 
-  /** `laws`: of the link between `from` and `to` at `from · nodes + to`. */
+  /** The model of the link from `from` to `to` is at index `from · nodes + to`. */
   constructor(nodes: number, laws: readonly LossyLaw[], random: Random) {
     this.#nodes = nodes;
     this.#random = random;

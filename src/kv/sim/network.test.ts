@@ -10,7 +10,7 @@ function arrivals(net: LossyNetwork, count: number, stepUs = 1): (number | undef
   return Array.from({ length: count }, (_, i) => net.arrival(0, 1, i * stepUs));
 }
 
-test('a cut stops one direction only, and each cut needs its own heal', () => {
+test('a cut blocks one direction only, and each cut needs its own heal', () => {
   const net = network({});
   net.cut(0, 1);
   net.cut(0, 1);
@@ -26,7 +26,7 @@ test('a cut stops one direction only, and each cut needs its own heal', () => {
   expect(net.arrival(0, 1, 0)).toBeUndefined();
 });
 
-test('loses and repeats about as many as the ratios say', () => {
+test('loses and duplicates messages at about the configured rates', () => {
   const net = network({ loss: [1, 4], repeat: [1, 10] });
   const lost = arrivals(net, 10_000).filter((at) => at === undefined).length;
   expect(Math.abs(lost - 2500)).toBeLessThan(200);
@@ -34,7 +34,7 @@ test('loses and repeats about as many as the ratios say', () => {
   expect(Math.abs(twice.filter((at) => at !== undefined).length - 1000)).toBeLessThan(150);
 });
 
-test('stragglers are overtaken, unless the link keeps order', () => {
+test('reorders slow messages unless the link is ordered', () => {
   const law = { spanUs: 50, slow: [1, 5], slowFactor: 20 } as const;
   const overtaken = (net: LossyNetwork): number => {
     const times = arrivals(net, 1000) as number[];

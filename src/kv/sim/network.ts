@@ -1,27 +1,27 @@
-/** Delays messages and cuts links. The network says only when messages arrive; the driver delivers them. */
+/** Delays messages and cuts links. The network only decides when messages arrive; the driver delivers them. */
 import type { NodeId } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import type { Ratio } from '../../harness/plan/sim-conditions.ts';
 
-/** How links treat messages. */
+/** The latency model of a link. */
 export interface LinkLaw {
-  /** Delay: from `minUs`, evenly over `spanUs` more. */
+  /** The delay is uniformly distributed from `minUs` to `minUs + spanUs`. */
   readonly minUs: number;
   readonly spanUs: number;
-  /** This part of the messages takes up to `slowFactor` times longer. */
+  /** The fraction of messages that take up to `slowFactor` times longer. */
   readonly slow: Ratio;
   readonly slowFactor: number;
-  /** True: messages of a link never overtake each other, as on one TCP connection. */
+  /** Whether messages on a link are delivered in order, as on a TCP connection. */
   readonly ordered: boolean;
 }
 
 /** Decides when messages arrive. */
 export interface Carrier {
-  /** When it arrives (true time, µs), or undefined: it is lost. Asked once for each message. */
+  /** Returns a message's arrival time in true µs, or undefined if it is lost. It is called once per message. */
   arrival(from: NodeId, to: NodeId, nowUs: number, message: unknown): number | undefined;
-  /** When a second copy of the same message arrives, or undefined: there is none. Asked right after. */
+  /** Returns the arrival time of a duplicate, if there is one. It is called immediately after `arrival`. */
   repeatArrival?(from: NodeId, to: NodeId, nowUs: number): number | undefined;
-  /** False: what arrives now on this link is lost after all. Absent: it never is. */
+  /** Returns false if a message that arrives on this link now should be dropped. By default, none is. */
   passes?(from: NodeId, to: NodeId): boolean;
 }
 
@@ -29,7 +29,7 @@ export class Network implements Carrier {
   readonly #law: LinkLaw;
   readonly #nodes: number;
   readonly #random: Random;
-  /** How many faults cut each link; 0: it is open. */
+  /** The number of faults that currently cut each link. */
   readonly #cuts: Uint8Array;
   readonly #lastArrival: Float64Array;
 
@@ -41,7 +41,7 @@ export class Network implements Carrier {
     this.#lastArrival = new Float64Array(nodes * nodes);
   }
 
-  /** Cuts one direction. Cuts of one link add up: each needs its own `heal`. */
+  /** Cuts one direction of a link. Cuts are counted, so each needs its own `heal`. */
   cut(from: NodeId, to: NodeId): void {
     this.#cuts[from * this.#nodes + to]! += 1;
   }

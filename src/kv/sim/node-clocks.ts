@@ -1,14 +1,14 @@
-/** The clocks of the nodes in a simulated world. They show true time until somebody changes them. */
+/** The clocks of the simulated nodes. Each shows true time until it is changed. */
 import { Clock } from '../../base/clock.ts';
 import type { NodeId } from '../../base/operation.ts';
 import type { ClockChange } from './step.ts';
 import type { WorldConfig } from './world-config.ts';
 
 export class NodeClocks {
-  /** True time, µs. */
+  /** Returns the true time in µs. */
   readonly #atUs: () => number;
   readonly #wallMs: number;
-  /** By node; absent: it shows true time. */
+  /** The clocks by node id. A node without an entry has true time. */
   readonly #clocks: (Clock | undefined)[] = [];
 
   constructor({ clocks = [], wallMs = 0 }: WorldConfig, atUs: () => number) {
@@ -18,29 +18,29 @@ export class NodeClocks {
       this.#disturbed(node, offsetUs).setRate(1 + ppm / 1e6);
   }
 
-  /** What the clock of a node shows, µs. */
+  /** Returns a node's local time in µs. */
   nowUs(node: NodeId): number {
     const clock = this.#clocks[node];
     return clock === undefined ? this.#atUs() : clock.nowUs();
   }
 
-  /** First true time at which the clock of a node shows `us`, if it keeps its present rate. */
+  /** Returns the first true time at which a node's clock reads `us`, assuming that its rate stays the same. */
   trueUs(node: NodeId, us: number): number {
     const clock = this.#clocks[node];
     return clock === undefined || us === Infinity ? us : clock.trueUsAt(us);
   }
 
-  /** How far a clock is ahead of one that was equal at the beginning and ran true, in µs. */
+  /** Returns how far a clock has drifted ahead since the start, in µs. */
   errorUs(node: NodeId): number {
     return this.#clocks[node]?.errorUs() ?? 0;
   }
 
-  /** Wall clock of a node, ms since 1970. */
+  /** Returns a node's wall clock time in Unix milliseconds. */
   wallMs(node: NodeId): number {
     return this.#clocks[node]?.wallMs() ?? this.#trueWallMs();
   }
 
-  /** Changes a clock: see `ClockChange`. */
+  /** Applies a `ClockChange` to a node's clock. */
   change(node: NodeId, change: ClockChange, by: number): void {
     const clock = this.#disturbed(node, 0);
     if (change === 'bump') clock.bump(by);

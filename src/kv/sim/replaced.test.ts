@@ -1,4 +1,4 @@
-/** A node that loses its place while it is down finds that out when it comes back, and can become a member again. */
+/** A node that is replaced while it is down must discover this when it restarts, and be able to rejoin. */
 import { expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
 import { type Protocol, timingOf } from '../protocols/protocol.ts';

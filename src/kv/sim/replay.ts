@@ -1,4 +1,4 @@
-/** Runs a list of steps again. Steps that no longer apply are left out. */
+/** Replays a list of steps, skipping those that no longer apply. */
 import type { History } from '../../history/event.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import type { Step } from './step.ts';
@@ -6,28 +6,28 @@ import type { Failure, Watcher } from './watcher.ts';
 import { World, type WorldOptions } from './world.ts';
 import type { WorldConfig } from './world-config.ts';
 
-/** Judges a history: returns what is wrong with it, or undefined. */
+/** Checks a history. Returns a description of the anomaly, or undefined if it is valid. */
 export type Judge = (history: History, world: World) => string | undefined;
 
 export interface ReplayOptions extends WorldOptions {
   readonly judge?: Judge;
-  /** Heals everything and checks for progress. Used if `settle` is true. */
+  /** Heals all faults and checks liveness. It is used if `settle` is true. */
   readonly comeToRest?: (world: World) => void;
-  /** Default false: the history is judged where the list ends. */
+  /** Whether to let the cluster quiesce before checking the history. The default is false. */
   readonly settle?: boolean;
   readonly watcher?: Watcher;
-  /** Called after each step that applied. */
+  /** Called after each step that was applied. */
   readonly onStep?: (step: Step, world: World) => void;
 }
 
 export interface Replay {
   readonly world: World;
   readonly failure: Failure | undefined;
-  /** The steps that applied, up to the failure. */
+  /** The steps that were applied, up to the failure. */
   readonly applied: readonly Step[];
 }
 
-/** Equal lists give equal worlds, whatever they were made from. */
+/** Replays steps in a new world. Equal step lists always produce equal worlds. */
 export function replay(
   protocol: Protocol,
   config: WorldConfig,
@@ -48,7 +48,9 @@ export function replay(
   return { world, failure: world.failure, applied };
 }
 
-/** Takes a step of a list, with its time and number. False: it does not apply, apart from the time. */
+/**
+ * Applies a recorded step with its time and id. If it does not apply, only the time advances and the result is false.
+ */
 export function apply(world: World, step: Step): boolean {
   const before = world.stepId;
   world.atUs = Math.max(world.atUs, step.atUs);
@@ -93,7 +95,7 @@ function take(world: World, step: Step): boolean {
   }
 }
 
-/** Judges what the clients saw. */
+/** Checks the client history and records any anomaly as the world's failure. */
 export function judge(world: World, options: Pick<ReplayOptions, 'judge'>): void {
   const message = world.failure ? undefined : options.judge?.(world.ledger.history(), world);
   if (message !== undefined)

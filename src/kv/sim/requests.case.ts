@@ -1,19 +1,19 @@
 /**
- * What simulated clients ask: random operations on few keys, so that they meet.
+ * Generates random client operations on a few keys, so that they conflict.
  *
- * Written values are unique in a run and keys hold one kind of thing each, so that every answer says
- * which operations it has seen.
+ * Written values are unique within a run and each key has a single type, so every response reveals which operations it
+ * observed.
  */
 import type { NodeId, Op, Outcome, Value } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import type { KeyKind } from './world-config.ts';
 
-/** Weights by operation. `setnx` is a cas that expects nothing. */
+/** The weight of each operation. `setnx` is a compare-and-set that expects an absent key. */
 export type Mix = Readonly<
   Record<'read' | 'write' | 'cas' | 'setnx' | 'getset' | 'delete', number>
 >;
 
-/** The state of one run's generator: what was written so far, and what was last seen of each key. */
+/** The generator of one run, which tracks the values written and the last observed value of each key. */
 export class Requests {
   readonly #keys: readonly KeyKind[];
   readonly #mix: Mix;
@@ -22,7 +22,9 @@ export class Requests {
   readonly #seen: Value[];
   #written = 0;
 
-  /** `mix` is for registers; counters and lists are read as often and else added to. */
+  /**
+   * `mix` applies to registers. Counters and lists are read equally often, and otherwise incremented or appended to.
+   */
   constructor(keys: readonly KeyKind[], mix: Mix, random: Random) {
     this.#keys = keys;
     this.#mix = mix;
@@ -44,7 +46,7 @@ export class Requests {
     }
   }
 
-  /** What an answer shows of its key is what the next cas expects. */
+  /** Records the value that a response revealed, which the next compare-and-set on that key expects. */
   saw(op: Op, outcome: Outcome): void {
     if (outcome.type === 'fail' && outcome.observed !== undefined)
       this.#seen[op.key] = outcome.observed;
@@ -73,7 +75,7 @@ export class Requests {
   }
 }
 
-/** A read of every key at every node: what a run ends with. */
+/** Returns the final reads of a run: one of every key at every node. */
 export function finalReads(nodes: readonly NodeId[], keys: number): { node: NodeId; op: Op }[] {
   return nodes.flatMap((node) =>
     Array.from({ length: keys }, (_, key) => ({ node, op: read(key) })),
@@ -84,7 +86,7 @@ function read(key: number): Op {
   return { f: 'read', key, value: null };
 }
 
-/** Six bytes that look like no number. */
+/** Returns a six-byte element that cannot be mistaken for a number. */
 function element(n: number): string {
   return `e${String(n).padStart(5, '0')}`;
 }

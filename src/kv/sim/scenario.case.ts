@@ -1,9 +1,9 @@
 /**
- * What a seed means: a cluster, its clients, and everything that will go wrong.
+ * Generates a scenario from a seed: a cluster, its clients and its faults.
  *
- * Swarm testing: each seed draws not only the events but which kinds of faults there are at all, how
- * strong, and which options of the protocol are on, since a mix of everything hides what a few
- * things together would show. Each aspect draws from its own label.
+ * This is swarm testing. Each seed also chooses which fault types occur, their intensity and the protocol options,
+ * because a mix of everything hides bugs that a few features together would expose. Each aspect uses its own random
+ * stream.
  */
 import type { NodeId } from '../../base/operation.ts';
 import { random, type Random } from '../../base/random.ts';
@@ -16,19 +16,19 @@ import { NO_DEADLINE } from './step.ts';
 import type { KeyKind, WorldConfig } from './world-config.ts';
 import type { ClockLaw } from '../../harness/plan/sim-conditions.ts';
 
-/** Something that goes wrong from `atUs` for `forUs` µs of true time, then is undone. */
+/** A fault that starts at `atUs` and is healed after `forUs` µs of true time. */
 export type Disturbance = { readonly atUs: number; readonly forUs: number } & (
   | { readonly kind: 'cut'; readonly links: readonly (readonly [NodeId, NodeId])[] }
   | { readonly kind: 'stall'; readonly node: NodeId }
   | {
       readonly kind: 'crash';
       readonly node: NodeId;
-      /** What was being written had reached the disk. */
+      /** Whether the sync in progress completed before the crash. */
       readonly synced?: boolean;
-      /** It comes back with a new disk. */
+      /** Whether the node restarts with an empty disk. */
       readonly empty?: boolean;
     }
-  /** Nothing to undo: `forUs` is 0. */
+  /** An admin command has nothing to heal, so `forUs` is 0. */
   | { readonly kind: 'admin'; readonly node: NodeId; readonly words: readonly string[] }
 );
 
@@ -36,52 +36,52 @@ export interface Scenario {
   readonly seed: number;
   readonly world: WorldConfig;
   readonly clients: number;
-  /** Client w asks node w mod homes: few homes make crowds. */
+  /** Client w connects to node w mod `homes`, so a small value concentrates the load. */
   readonly homes: number;
-  /** Requests of all clients together. */
+  /** The total number of requests from all clients. */
   readonly requests: number;
   readonly mix: Mix;
-  /** A client waits up to this long between an answer and its next request, µs. */
+  /** The maximum think time between a response and the next request, in µs. */
   readonly thinkUs: number;
-  /** Deadline of a request, from when it was asked, µs. */
+  /** The timeout of a request, in µs. */
   readonly deadlineUs: number;
   /**
-   * A client that was refused waits this long and asks the next node, and the refused request does
-   * not count as one of `requests`. Absent: a round trip, and it counts.
+   * How long a rejected client waits before it tries the next node, in which case the rejected request does not count
+   * towards `requests`. If absent, the client waits one round trip and the request counts.
    */
   readonly backOffUs?: number;
-  /** A client leaves when it waited this long, µs; 0: it never does. */
+  /** The time in µs after which a waiting client disconnects, or 0 if it never does. */
   readonly patienceUs: number;
-  /** When the faults and the clients end, whatever is left of them; absent: when all is asked. */
+  /** The time at which faults and clients stop. By default, they stop when all requests have been issued. */
   readonly endUs?: number;
-  /** Longest fsync, µs: each takes up to that; absent: half a millisecond. */
+  /** The maximum duration of an fsync, in µs. The default is 500. */
   readonly fsyncUs?: number;
-  /** One law per link, `from · nodes + to`. */
+  /** The model of each link, at index `from · nodes + to`. */
   readonly links: readonly LossyLaw[];
   readonly disturbances: readonly Disturbance[];
 }
 
-/** What the caller fixes; everything absent is drawn. */
+/** Constraints on the scenario. Everything that is not specified is drawn at random. */
 export interface ScenarioLimits {
   readonly nodes?: readonly number[];
   readonly requests?: readonly [min: number, max: number];
   readonly keys?: readonly [min: number, max: number];
   readonly kinds?: readonly KeyKind[];
   readonly clients?: readonly [min: number, max: number];
-  /** Boolean options of the protocol that are drawn. */
+  /** The boolean protocol options to randomize. */
   readonly drawnOptions?: readonly string[];
-  /** Options that are fixed. */
+  /** The options with fixed values. */
   readonly options?: Readonly<Record<string, boolean | number>>;
   readonly bugs?: readonly string[];
-  /** False (the default): nobody's memory is lost. */
+  /** Whether nodes may crash and lose their memory. The default is false. */
   readonly crashes?: boolean;
-  /** True: nodes are removed by view changes (see `withScript`). */
+  /** Whether nodes are removed by view changes (see `withScript`). */
   readonly views?: boolean;
-  /** False: every request and every client waits for ever. Default true: one run in four has bounds. */
+  /** Whether requests and clients may time out, which by default they do in one run out of four. */
   readonly deadlines?: boolean;
 }
 
-/** The scenario of a seed within limits. */
+/** Generates the scenario for a seed within the limits. */
 export function drawScenario(seed: number, limits: ScenarioLimits = {}): Scenario {
   const of = random(seed);
   const nodes = of.split('nodes').pick(limits.nodes ?? [3, 5]);
@@ -142,7 +142,7 @@ function drawLinks(random: Random, nodes: number, scale: number): LossyLaw[] {
   );
 }
 
-/** Timers against a one-way delay of `scale`: from much too eager to patient. */
+/** Draws timeouts relative to the one-way delay `scale`, from far too aggressive to generous. */
 function drawTiming(random: Random, scale: number): Timing {
   return {
     retransmitUs: scale * random.pick([2, 5, 20, 100]),
@@ -209,7 +209,7 @@ function drawCuts(random: Random, nodes: number, lengthUs: number): Disturbance[
   }));
 }
 
-/** A partition in two, one direction of it, or a single link. */
+/** Draws a partition into two halves, one direction of it, or a single link. */
 function drawCut(random: Random, nodes: number): (readonly [NodeId, NodeId])[] {
   const ids = random.shuffle(Array.from({ length: nodes }, (_, id) => id));
   const shape = random.pick(['halves', 'one-way', 'link'] as const);

@@ -9,12 +9,12 @@ import { World } from './world.ts';
 
 const seeds = Array.from({ length: 300 }, (_, i) => i + 1);
 
-test('a seed is a scenario, and another seed is another', () => {
+test('the same seed gives the same scenario, and a different seed a different one', () => {
   expect(drawScenario(5)).toEqual(drawScenario(5));
   expect(drawScenario(5)).not.toEqual(drawScenario(6));
 });
 
-test('what is not drawn stays as the limits say, and moves nothing else', () => {
+test('applies the limits without changing the other random choices', () => {
   for (const seed of seeds) {
     const free = drawScenario(seed, { nodes: [3] });
     const bound = drawScenario(seed, {
@@ -39,7 +39,7 @@ describe('over many seeds', () => {
     expect(count).toBeLessThan(scenarios.length);
   };
 
-  test('every kind of trouble comes, and is absent at times', () => {
+  test('every fault type occurs in some scenarios and not in others', () => {
     for (const kind of ['cut', 'stall', 'crash'] as const)
       some((s) => s.disturbances.some((d) => d.kind === kind));
     some((s) => s.links.some((law) => law.loss[0] > 0));
@@ -50,7 +50,7 @@ describe('over many seeds', () => {
     some((s) => s.patienceUs > 0);
   });
 
-  test('a node has lost its lease before any view without it is installed', () => {
+  test('a node loses its lease before any view without it is installed', () => {
     for (const { world, disturbances } of scenarios) {
       const orders = disturbances.filter((d) => d.kind === 'admin');
       for (const { words, atUs } of orders) {
@@ -79,13 +79,13 @@ describe('a scripted membership', () => {
     w.hosts.map((host) => w.protocol.machine.status(host.state, 0).epoch);
 
   test.each([['view'], ['view', 'x', 'n1'], ['view', '2', 'm1'], ['lease', 'some'], ['go']])(
-    'does not know the words %s %s %s',
+    'rejects the invalid command %s %s %s',
     (...words) => {
       expect(world().admin(0, words)).toBe(false);
     },
   );
 
-  test('spreads the latest view, and leaves out who lost its memory', () => {
+  test('installs the latest view everywhere, without nodes that lost their memory', () => {
     const w = world();
     expect(w.admin(0, ['view', '2', 'n1,n2'])).toBe(true);
     spreadLatestView(w);

@@ -1,10 +1,10 @@
 /**
- * View changes as steps: random removals that a real membership could have decided on, for protocols
- * whose membership does as it is told.
+ * Generates view changes as steps, for protocols with scripted membership. They are random removals that a real
+ * membership service could have decided.
  *
- * What the lease of a real membership guarantees is kept: before a view without a node is installed
- * anywhere, that node has no lease any more. All else is at random: who installs when, who skips an
- * epoch, whether the removed node lost its links or its memory before, or ever hears of it.
+ * The lease guarantee is preserved: a node loses its lease before any view without it is installed. Everything else is
+ * random, including when each node installs a view, whether it skips an epoch, and whether the removed node was
+ * partitioned, crashed or ever learns of its removal.
  */
 import { nodeId, nodeName } from '../../base/node-name.ts';
 import type { NodeId } from '../../base/operation.ts';
@@ -15,11 +15,10 @@ import type { ScriptedCommand } from '../protocols/scripted-membership.ts';
 import type { Disturbance } from './scenario.case.ts';
 import type { World } from './world.ts';
 
-/** Longer than any run. */
+/** A duration longer than any run. */
 const FOR_EVER_US = 1e12;
 
-/** The protocol with words for its scripted membership: `view 2 n1,n3`, `lease none`,
- * `lease unlimited`. */
+/** Adds admin commands for the scripted membership: `view 2 n1,n3`, `lease none` and `lease unlimited`. */
 export function withScript(protocol: Protocol): Protocol {
   return { ...protocol, admin: parseScript };
 }
@@ -35,7 +34,7 @@ function parseScript(words: readonly string[]): ScriptedCommand | undefined {
   return { f: 'view', view: firstLives(Number(first), ids as NodeId[]) };
 }
 
-/** A view of nodes that were there from the beginning. */
+/** Builds a view of the first incarnations of these nodes. */
 function firstLives(epoch: number, ids: readonly NodeId[]): View {
   const ones = Object.fromEntries(ids.map((id) => [id, 1]));
   return {
@@ -58,7 +57,7 @@ function viewWords(epoch: number, ids: readonly NodeId[]): readonly string[] {
   ];
 }
 
-/** One to all but one nodes removed, one after the other, within `lengthUs`. */
+/** Removes between one and all but one of the nodes, sequentially, within `lengthUs`. */
 export function drawViews(random: Random, nodes: number, lengthUs: number): Disturbance[] {
   const members = random.shuffle(Array.from({ length: nodes }, (_, id) => id));
   const removals = random.between(1, nodes - 1);
@@ -84,7 +83,7 @@ export function drawViews(random: Random, nodes: number, lengthUs: number): Dist
   return steps;
 }
 
-/** Why it is removed: from some time on, some of its links no longer carry anything. */
+/** Draws the cause of a removal: some of the node's links are cut permanently. */
 function drawIsolation(
   random: Random,
   node: NodeId,
@@ -104,8 +103,8 @@ function drawIsolation(
 }
 
 /**
- * What a membership would do in the end: the latest view that was decided, without members that
- * lost their memory, at all nodes; and its members have leases again.
+ * Does what a membership service eventually would: installs the latest decided view everywhere, without members that
+ * lost their memory, and renews its members' leases.
  */
 export function spreadLatestView(world: World): void {
   const { epoch, ids } = latestView(world);
@@ -121,7 +120,7 @@ export function spreadLatestView(world: World): void {
   }
 }
 
-/** The latest view that any node was told of. */
+/** Returns the latest view that was sent to any node. */
 function latestView(world: World): { readonly epoch: number; readonly ids: readonly NodeId[] } {
   let latest: { epoch: number; ids: readonly NodeId[] } = {
     epoch: 1,

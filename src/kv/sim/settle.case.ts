@@ -1,8 +1,8 @@
 /**
- * The end of a run: nothing goes wrong any more, and everything must come to rest.
+ * The final phase of a run, in which all faults are healed and the cluster must quiesce.
  *
- * Progress: once the network is healed, every request gets its answer, a read of every key
- * at every node too, and then every key is at rest everywhere.
+ * This checks liveness: every pending request must complete, as must a read of every key at every node, and then every
+ * key must be quiescent everywhere.
  */
 import type { MachineStatus } from '../protocols/status.ts';
 import { nodeName } from '../../base/node-name.ts';
@@ -16,30 +16,30 @@ import { NO_DEADLINE } from './step.ts';
 import type { Failure } from './watcher.ts';
 import type { World } from './world.ts';
 
-/** Clients of the final reads are numbered from here on, below the stride of processes. */
+/** The first client id for the final reads. It must be below the process stride. */
 const FINAL_CLIENT = 5000;
 
 /**
- * A node that was asked before the last update reached it may rest in a state in which it would have
- * to act first; so it is asked again.
+ * A node that was read before the last update reached it may stay in a state that only a request resolves, so the reads
+ * are repeated.
  */
 const ROUNDS = 3;
 
 export interface SettleOptions {
-  /** States of keys (as `status` counts them) in which nothing is left to do. Default `V`. */
+  /** The key states, as `status` counts them, that are quiescent. The default is `V`. */
   readonly restful?: readonly string[];
   /**
-   * True: the protocol lets nodes in again and never falls silent. Every node that is up must serve,
-   * or say why it never will, before all is read; and rest is judged by the nodes that serve.
+   * Whether the protocol readmits nodes and never goes idle. Every running node must then serve, or report why it never
+   * will, before the final reads, and only serving nodes must quiesce.
    */
   readonly rejoins?: boolean;
-  /** Bound on true time for each phase, µs. */
+  /** The time limit for each phase, in true µs. */
   readonly withinUs: number;
-  /** Bound on steps for all of it. */
+  /** The step limit for all phases together. */
   readonly maxSteps?: number;
 }
 
-/** Lets the world come to rest. Returns what did not, or any other failure on the way. */
+/** Lets the world quiesce. Returns a liveness failure, or any other failure that occurs meanwhile. */
 export function settle(world: World, options: SettleOptions): Failure | undefined {
   if (world.failure) return world.failure;
   const driver = new Driver(world, new Network(world.hosts.length, CALM, random(0)));
@@ -72,7 +72,7 @@ function readEverything(world: World): void {
   });
 }
 
-/** A node that is up, does not serve, and does not say why it never will. */
+/** Describes a running node that is not serving and has not reported a permanent reason. */
 function absent(world: World): string | undefined {
   for (const host of world.hosts) {
     const { state } = statusOf(world, host);
@@ -82,7 +82,7 @@ function absent(world: World): string | undefined {
   return undefined;
 }
 
-/** Counts of keys whatever their state: every one, and those that hold a value. */
+/** The key counts that are totals rather than states. */
 const NO_STATES: ReadonlySet<string> = new Set(['all', 'present']);
 const AT_REST: ReadonlySet<string> = new Set(['serving', 'left', 'lost']);
 
@@ -100,7 +100,7 @@ function unrest(world: World, restful: ReadonlySet<string>): string | undefined 
   for (const host of world.hosts) {
     if (!host.up) continue;
     const { keys, state: standing } = statusOf(world, host);
-    // What others left behind in a node that serves nothing is nobody's any more.
+    // Leftover state on a node that will never serve again is irrelevant.
     if (standing === 'lost' || standing === 'left') continue;
     for (const [state, count] of Object.entries(keys))
       if (count > 0 && !NO_STATES.has(state) && !restful.has(state))

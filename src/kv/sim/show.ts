@@ -1,6 +1,6 @@
 /**
- * A run as a list of steps for people, each with its effects and the resulting state of the key. The text is also the
- * file that `parseRun` reads: a line `world {…}`, then a step on each line. Everything after `#` is a remark.
+ * Formats a run as a readable list of steps, each annotated with its effects and the resulting key states. `parseRun`
+ * reads the same text: a `world {…}` line followed by one step per line. Everything after `#` is a comment.
  */
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeId, Outcome } from '../../base/operation.ts';
@@ -12,14 +12,14 @@ import { type Envelope, NOBODY, type Watcher } from './watcher.ts';
 import type { World } from './world.ts';
 import type { WorldConfig } from './world-config.ts';
 
-/** The content of such a text. */
+/** The parsed contents of such a text. */
 export interface RunText {
   readonly protocol: string;
   readonly config: WorldConfig;
   readonly steps: readonly Step[];
 }
 
-/** The text of a run. The steps are run again to make the remarks, with invariants on. */
+/** Formats a run. The steps are replayed with invariants enabled to produce the comments. */
 export function showRun(
   protocol: Protocol,
   config: WorldConfig,
@@ -44,7 +44,7 @@ export function showRun(
   ].join('\n');
 }
 
-/** The text without remarks: `parseRun` reads it back. */
+/** Formats a run without comments, in the syntax that `parseRun` reads. */
 export function formatRun({ protocol, config, steps }: RunText): string {
   return [formatHeader(protocol, config), ...steps.map(formatStep)].join('\n');
 }
@@ -53,12 +53,12 @@ function formatHeader(protocol: string, config: WorldConfig): string {
   return `world ${JSON.stringify({ protocol, ...config })}`;
 }
 
-/** Reads what `showRun` or `formatRun` wrote. Throws a `UserError` for another text. */
+/** Parses the output of `formatAnnotatedRun` or `formatRun`. Throws a `UserError` for any other text. */
 export function parseRun(text: string): RunText {
   const lines = text.split('\n');
   const header = lines.find((line) => line.startsWith('world '));
   if (header === undefined)
-    throw new UserError('no world in this list of steps', 'Its first line reads: world {…}');
+    throw new UserError('The step list has no world line.', 'Its first line must be: world {…}');
   const { protocol, ...config } = parseHeader(header);
   const steps = lines
     .filter((line) => line !== header)
@@ -71,7 +71,10 @@ function parseHeader(line: string): WorldConfig & { readonly protocol: string } 
   try {
     return JSON.parse(line.slice('world '.length)) as WorldConfig & { readonly protocol: string };
   } catch {
-    throw new UserError('the world of this list of steps cannot be read', 'It is one JSON object.');
+    throw new UserError(
+      'The world line of the step list is invalid.',
+      'Expected a JSON object after "world".',
+    );
   }
 }
 
@@ -85,7 +88,7 @@ class Notes {
     sent: (envelope) => this.#sent.push(envelope),
     answered: (request, outcome) => this.#answers.push([request, outcome]),
   };
-  /** Texts of the messages, by their names, for the steps that deliver them. */
+  /** The text of each message by name, for the steps that deliver it. */
   readonly #said = new Map<string, string>();
   #lastStates: readonly string[] = [];
 
@@ -97,7 +100,9 @@ class Notes {
     const parts = [
       this.#received(step),
       this.#messages(),
-      ...this.#answers.map(([request, outcome]) => `answer to ${request}: ${showOutcome(outcome)}`),
+      ...this.#answers.map(
+        ([request, outcome]) => `response to ${request}: ${showOutcome(outcome)}`,
+      ),
       this.#states(world),
     ];
     this.#sent = [];
@@ -115,7 +120,7 @@ class Notes {
     const byText = new Map<string, NodeId[]>();
     for (const envelope of this.#sent) {
       const text = this.#protocol.show(envelope.message);
-      this.#said.set(nameText(envelope), `${text} of ${nodeName(envelope.from.id)}`);
+      this.#said.set(nameText(envelope), `${text} from ${nodeName(envelope.from.id)}`);
       byText.set(text, [...(byText.get(text) ?? []), envelope.to]);
     }
     return [...byText]
@@ -123,7 +128,7 @@ class Notes {
       .join(', ');
   }
 
-  /** The state of each key at each node, where it changed. */
+  /** Formats the state at each node of every key that has changed. */
   #states(world: World): string {
     const texts = world.config.keys.map((_, key) => showKey(world, key));
     const changed = texts.filter((text, key) => text !== this.#lastStates[key]);

@@ -1,7 +1,7 @@
 /**
- * Makes a failing list of steps as short as possible, by delta debugging. A candidate counts if it breaks the same
- * invariant again (or the history, or progress). Steps that no longer apply in a candidate are dropped by themselves:
- * without a request there are no messages of it to deliver.
+ * Minimizes a failing list of steps by delta debugging. A candidate is accepted if it fails in the same way, by
+ * violating the same invariant, linearizability or liveness. Steps that no longer apply are dropped automatically; for
+ * example, removing a request removes the deliveries of its messages.
  */
 import type { NodeId, Value } from '../../base/operation.ts';
 import { reductions } from '../../base/reductions.ts';
@@ -18,25 +18,25 @@ export interface FailingRun {
 }
 
 export interface Shrunk extends FailingRun {
-  /** Number of candidates that were run. */
+  /** The number of candidates that were run. */
   readonly tries: number;
 }
 
 export interface ShrinkOptions extends ReplayOptions {
-  /** The most candidates to run. Default 4,000. */
+  /** The maximum number of candidates to run. The default is 4,000. */
   readonly maxTries?: number;
   /**
-   * True: a candidate counts only if the same steps break nothing without the planted bugs. Otherwise steps that set
-   * the membership could be shrunk to a membership that no cluster would ever decide on.
+   * Whether a candidate must also pass without the injected bugs. Otherwise scripted membership steps could shrink to a
+   * sequence of views that no real cluster would decide on.
    */
   readonly soundWithoutBugs?: boolean;
 }
 
-/** In longer lists pairs of steps that can only go together are not searched for. */
+/** Removing pairs of steps is attempted only for lists up to this length. */
 const PAIRS_UP_TO = 40;
 const OTHER_SEEDS = 6;
 
-/** The shortest run found that fails in the same way, with steps numbered from 1 where possible. */
+/** Returns the shortest run found that fails in the same way, with its steps renumbered from 1 where possible. */
 export function shrink(protocol: Protocol, run: FailingRun, options: ShrinkOptions = {}): Shrunk {
   const search = new Search(protocol, run, options);
   search.reduce((step) => step.do === 'request');
@@ -68,7 +68,7 @@ class Search {
     this.try(run.config, run.steps);
   }
 
-  /** Runs a candidate, and keeps it if it fails in the same way and is not longer. */
+  /** Runs a candidate, and keeps it if it fails in the same way and is no longer than the best one. */
   try(config: WorldConfig, steps: readonly Step[]): boolean {
     if (this.tries >= this.#maxTries) return false;
     this.tries++;
@@ -87,7 +87,7 @@ class Search {
     return !replay(this.#protocol, { ...config, bugs: [] }, steps, strict).failure;
   }
 
-  /** Leaves out parts of the steps that `which` selects, in ever smaller pieces. */
+  /** Removes progressively smaller chunks of the steps that `select` matches. */
   reduce(which: (step: Step) => boolean): void {
     const walk = reductions(() => this.best.steps.filter(which));
     for (let next = walk.next(); !next.done;) {
@@ -114,7 +114,7 @@ class Search {
       }
   }
 
-  /** Leaves out nodes: a smaller cluster needs fewer messages for the same failure. */
+  /** Removes nodes, because a smaller cluster needs fewer messages for the same failure. */
   dropNodes(): void {
     for (let node = this.best.config.nodes - 1; node >= 0; node--) {
       const { config, steps } = this.best;
@@ -125,9 +125,7 @@ class Search {
     }
   }
 
-  /**
-   * A message that a timer sent again has the content of the first one: delivers the first, and leaves out the timer.
-   */
+  /** Replaces the delivery of a retransmission with that of the original message, and removes the timer step. */
   deliverFirst(): void {
     for (const late of this.best.steps) {
       if (late.do !== 'deliver') continue;
@@ -146,7 +144,7 @@ class Search {
     }
   }
 
-  /** Tries a few other seeds: without a step a machine's random choices change, and the failure may need others. */
+  /** Tries a few other seeds, because removing a step changes a state machine's later random choices. */
   otherChance(): void {
     if (this.best.config.seed === null || this.best.steps.length > PAIRS_UP_TO) return;
     const before = this.best.steps.length;
@@ -160,7 +158,7 @@ class Search {
     this.plain();
   }
 
-  /** Makes the run easier to read without making it shorter: removes whatever is unusual and not needed. */
+  /** Simplifies the run without shortening it, by resetting every unusual setting that the failure does not need. */
   plain(): void {
     const config = (change: Partial<WorldConfig>): boolean =>
       this.try({ ...this.best.config, ...change }, this.best.steps);
@@ -180,15 +178,15 @@ class Search {
     const clients = [...new Set(this.best.steps.map((s) => (s.do === 'request' ? s.client : -1)))];
     const names = new Map(clients.filter((c) => c >= 0).map((client, i) => [client, i]));
     steps((s) => (s.do === 'request' ? { ...s, client: names.get(s.client) as number } : s));
-    // Timers may be named after request numbers; then this fails, and the old numbers stay.
+    // This fails if timers are named after request ids, in which case the old numbers are kept.
     this.try(this.best.config, renumber(this.best.steps));
   }
 }
 
-/** The same run with only the keys that it uses, numbered from 0. Timers of renamed keys are not found. */
+/** Returns the same run with only the keys that it uses, renumbered from 0. */
 function usedKeys({ config, steps }: FailingRun): [WorldConfig, readonly Step[]] {
   const used = new Set(steps.map((step) => (step.do === 'request' ? step.op.key : -1)));
-  // Without kinds of keys any number of keys is allowed.
+  // If no key types are configured, any key is allowed.
   const known = config.keys.length > 0 ? config.keys.map((_, key) => key) : [...used];
   const keys = known.filter((key) => key >= 0 && used.has(key));
   const moved = steps.map((step) =>
@@ -205,7 +203,7 @@ function usedKeys({ config, steps }: FailingRun): [WorldConfig, readonly Step[]]
   return [{ ...config, keys: kinds }, moved];
 }
 
-/** The same steps, but clients write the integers 1, 2, 3, … in the order of the steps. */
+/** Replaces the written values with 1, 2, 3, … in step order. */
 function smallValues(steps: readonly Step[]): Step[] {
   const names = new Map<number, number>();
   const small = (value: Value): Value => {
@@ -220,15 +218,15 @@ function smallValues(steps: readonly Step[]): Step[] {
 }
 
 /**
- * The steps of a cluster without this node; nodes with higher ids are renumbered. What a node sent when it got a
- * message of the missing node, it now sends at its last step that is left.
+ * Removes a node from the steps and renumbers the higher ids. A message that was sent in response to the removed node
+ * is attributed to its sender's last remaining step.
  */
 function withoutNode(steps: readonly Step[], gone: NodeId): Step[] {
   const moved = (id: NodeId): NodeId => (id > gone ? id - 1 : id);
   const places = new Map<number, NodeId>();
   const last = new Map<NodeId, number>();
   const stays = new Set<number>([0]);
-  /** The step itself if it is left, else the last one left at the same node. */
+  /** Returns the step itself if it was kept, and otherwise the last kept step at the same node. */
   const heard = (cause: number): number | undefined =>
     stays.has(cause) ? cause : last.get(places.get(cause) as NodeId);
   const kept: Step[] = [];
@@ -245,7 +243,7 @@ function withoutNode(steps: readonly Step[], gone: NodeId): Step[] {
   return kept;
 }
 
-/** The same steps numbered 1, 2, 3, …; references to steps are changed too. */
+/** Renumbers the steps as 1, 2, 3, … and updates the references between them. */
 export function renumber(steps: readonly Step[]): Step[] {
   const numbers = new Map([[0, 0], ...steps.map((step, i) => [step.id, i + 1] as const)]);
   const to = (id: number): number => numbers.get(id) ?? id;

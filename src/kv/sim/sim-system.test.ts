@@ -1,6 +1,6 @@
 /**
- * The simulated cluster is a system like any other: it passes the suites that real ones pass. It lets
- * one thing happen at a time, so that the promises of the suite have their turn in between.
+ * The simulated cluster must pass the same `System` suites as real ones. It runs one event at a time so that the
+ * suite's promises can settle in between.
  */
 import { describe, expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
@@ -10,13 +10,13 @@ import { CLIENT_TIMEOUT_MS, conforms } from '../../harness/target.case.ts';
 import { drawConditions } from './conditions.ts';
 import { SimSystem } from './sim-system.ts';
 
-/** One thing happens at a time. */
+/** Opens a system that yields after every event. */
 function openSystem(seed: number, invariants: number): SimSystem {
   const system = new SimSystem({
     protocol: hermes,
     nodes: ['n1', 'n2', 'n3'],
     seed,
-    // Clients are far away, so that the suite has not too much to read again.
+    // A high client latency limits the number of operations that the suite has to read back.
     conditions: { ...drawConditions(random(seed), 3), clientUs: [2000, 1000] },
     options: {},
     bugs: [],
@@ -48,12 +48,12 @@ conforms({
 
 linksConform({ name: 'the simulator', open: async () => openSystem(2, 100) });
 
-describe('a machine that fails', () => {
-  test('is told, with the name of what broke', async () => {
+describe('a failing state machine', () => {
+  test('is reported with the name of the violated invariant', async () => {
     const system = openSystem(3, 1);
     const told = new Promise((done) => system.onEvent(done));
     const { hosts } = system.world;
-    // Two replicas that hold different values of a key under one timestamp.
+    // Give two replicas different values for a key under the same timestamp.
     const session = system.session('n1');
     await new Promise<void>((done) => session.onUp(done));
     const write = { f: 'write', key: 1, value: 1 };

@@ -1,6 +1,6 @@
 /**
- * A cluster of our machines in virtual time, as a `System`: it is used and disturbed like a real cluster. One thread,
- * one seed; equal runs are equal to the last byte.
+ * A cluster of built-in replicas in virtual time. It implements `System`, so clients and faults treat it like a real
+ * cluster. It is single-threaded and fully determined by its seed.
  */
 import { nodeId, nodeName } from '../../base/node-name.ts';
 import { Writer } from '../../base/bytes.ts';
@@ -34,51 +34,51 @@ export interface SimOptions {
   readonly seed: number;
   readonly conditions: SimConditions;
   readonly options: Readonly<Record<string, boolean | number>>;
-  /** Mode, by name; absent: the protocol's first. */
+  /** The name of the mode. The default is the protocol's first. */
   readonly mode?: string;
   readonly bugs: readonly string[];
-  /** Scale of all timers. */
+  /** The scale factor of all timers. */
   readonly timeScale: number;
   readonly clientTimeoutMs: number;
-  /** Format of values; keys get the simulator's own prefix. */
+  /** The value encoding. Keys use the simulator's own prefix. */
   readonly wire: Omit<Wire, 'keyPrefix'>;
-  /** The machines' invariants are checked after every this many steps; 0: never. */
+  /** The number of steps between invariant checks, or 0 to disable them. */
   readonly invariants: number;
-  /** True: keeps the steps of the world. */
+  /** Whether to record the world's steps. */
   readonly record: boolean;
-  /** Gets what replicas and clients do; absent: no time is spent on it. */
+  /** Receives the trace events of replicas and clients. Without it, no trace is built. */
   readonly trace?: ((event: TraceEvent) => void) | undefined;
-  /** Called once, when the system is stopped. */
+  /** Called once when the system is stopped. */
   readonly onStop?: (() => Promise<void>) | undefined;
-  /** Number of steps before `breathe` is called. Default 20,000. */
+  /** The number of steps between calls to `yieldToEventLoop`. The default is 20,000. */
   readonly stretch?: number;
-  /** Lets other work in this thread run; absent: it has to wait until the run is over. */
+  /** Lets other work in this thread run. Without it, the simulation blocks the thread until it ends. */
   readonly breathe?: () => Promise<void>;
 }
 
-/** Deadline of a request at a replica, µs: more than any network needs, less than a client waits. */
+/** The timeout of a request at a replica, in µs. It exceeds any network delay but is below the client's timeout. */
 const OP_TIMEOUT_US = 1_000_000;
 const STRETCH = 20_000;
-/** The most virtual time until all nodes serve at the beginning, µs. */
+/** The virtual time in µs within which all nodes must start serving. */
 const READY_WITHIN_US = 10_000_000;
-/** Wall clock of all nodes at the beginning: 2026-01-01, ms since 1970. */
+/** The initial wall clock time of all nodes (2026-01-01), in Unix milliseconds. */
 const WALL_MS = 1_767_225_600_000;
-/** The most time that a node may take to report its status, µs. */
+/** The timeout for a status request, in µs. */
 const STATUS_WITHIN_US = 300_000;
 
-/** A simulated cluster can have every fault that makes sense for its protocol. */
+/** A simulated cluster supports every fault that applies to its protocol. */
 export function simCapabilities({ name, members, hasLeader }: Protocol): Capabilities {
   return {
     ...recordOf(FAULT_KINDS, () => true as const),
-    ...(members === undefined && { member: `the members of ${name} are fixed from the start` }),
-    ...(!hasLeader && { 'partition:leader': `no node of ${name} leads` }),
+    ...(members === undefined && { member: `${name} does not support membership changes` }),
+    ...(!hasLeader && { 'partition:leader': `${name} has no leader` }),
   };
 }
 
 export class SimSystem implements System {
   readonly capabilities: Capabilities;
   readonly world: World;
-  /** Absent if replicas need not hold the same data: there would be nothing to compare. */
+  /** Reads a replica's local state. It is absent if replicas need not converge, so there is nothing to compare. */
   readonly peek?: NonNullable<System['peek']>;
   readonly #o: SimOptions;
   readonly #driver: Driver<FaultyNetwork>;
@@ -156,17 +156,17 @@ export class SimSystem implements System {
     return this.#o.nodes;
   }
 
-  /** A hash of everything that happened so far; equal for equal runs. */
+  /** A hash of everything that has happened so far, which is equal for equal runs. */
   get traceHash(): string {
     return this.world.fingerprint.text;
   }
 
-  /** Messages handed to machines so far. */
+  /** The number of messages delivered so far. */
   get messages(): number {
     return this.#driver.delivered;
   }
 
-  /** Runs until all nodes serve. False: they do not. */
+  /** Runs until all nodes are serving. Returns false if they fail to. */
   ready(): boolean {
     const { world } = this;
     const serve = (): boolean =>
@@ -182,7 +182,7 @@ export class SimSystem implements System {
     return this.world.atUs * 1000;
   }
 
-  /** Time since all nodes served, µs; 0 before that, and while the world is being made. */
+  /** Returns the time in µs since all nodes started serving, or 0 before that and during construction. */
   #sinceUs(): number {
     const world = this.world as World | undefined;
     return Math.max(0, (world?.atUs ?? 0) - this.#readyUs);
@@ -237,7 +237,7 @@ export class SimSystem implements System {
     done: (peek: Peek | { readonly error: string }) => void,
   ): void {
     this.#soon(() => {
-      if (!this.#nodes.answers(node)) return done({ error: `${node} does not answer` });
+      if (!this.#nodes.answers(node)) return done({ error: `${node} is not responding` });
       const { protocol } = this.#o;
       const state = this.world.hosts[idOf(node)]?.state;
       const { value, ts, state: name } = protocol.peek(state, keyOf(key, this.#wire));
@@ -271,22 +271,22 @@ export class SimSystem implements System {
     return { left: [] };
   }
 
-  /** Ends the program of a node by an unplanned crash. */
+  /** Terminates a node's process with an unplanned crash. */
   crash(node: NodeName): void {
     this.#nodes.crash(node, null, 'SIGKILL', 'killed');
   }
 
-  /** Nodes that run, those that were added included. */
+  /** The running nodes, including those that were added later. */
   get running(): readonly NodeName[] {
     return this.#nodes.names.filter((node) => this.#nodes.isUp(node));
   }
 
-  /** All nodes that run or ever ran. */
+  /** All nodes that have ever run. */
   get allNodes(): readonly NodeName[] {
     return this.world.hosts.map(({ id }) => nodeName(id));
   }
 
-  /** The last lines of a node's log. */
+  /** Returns the most recent lines of a node's log. */
   logOf(node: NodeName): readonly string[] {
     return this.#nodes.logOf(node);
   }
@@ -306,7 +306,7 @@ export class SimSystem implements System {
       this.#tell({ type: 'broken', name: 'livelock', kind: 'livelock', text });
       return this.finish();
     }
-    // If nothing is left to happen, time stands still until a client or a fault adds something.
+    // If the queue is empty, time does not advance until a client or a fault schedules something.
     if (!this.#driver.step()) return;
     if (world.failure === undefined || this.#failure !== undefined) return;
     this.#failure = world.failure;
@@ -323,7 +323,7 @@ export class SimSystem implements System {
     return this.#livelocked !== undefined;
   }
 
-  /** Calls `what` after the caller has returned. */
+  /** Schedules a callback to run after the caller has returned. */
   #soon(what: () => void): void {
     this.#driver.at(this.world.atUs, what);
   }
@@ -344,7 +344,7 @@ export class SimSystem implements System {
         if (world.request(node, client, op, OP_TIMEOUT_US)) asked(request);
         else this.#answers.delete(request);
       } catch (error) {
-        // A request that cannot be encoded was not carried out.
+        // A request that cannot be encoded definitely had no effect.
         if (!(error instanceof TypeError)) throw error;
         this.#answers.delete(request);
         answered({ type: 'fail', error: error.message });
@@ -361,7 +361,7 @@ export class SimSystem implements System {
   }
 }
 
-/** Bytes for length and kind before each message on a wire. */
+/** The size of a frame header, which holds the length and the kind. */
 const FRAME_BYTES = 5;
 
 function setupOf(options: SimOptions, of: Random, wire: Wire): WorldConfig {
@@ -379,13 +379,13 @@ function setupOf(options: SimOptions, of: Random, wire: Wire): WorldConfig {
   };
 }
 
-/** Carrying out a fault never rejects: errors are in its report. */
+/** Injecting a fault never rejects, because its errors are returned in the report. */
 function fail(error: unknown): never {
   throw error;
 }
 
 function idOf(name: NodeName): NodeId {
   const id = nodeId(name);
-  if (id === undefined) throw new Error(`there is no node ${name}`);
+  if (id === undefined) throw new Error(`Unknown node ${name}`);
   return id;
 }

@@ -1,6 +1,4 @@
-/**
- * One seeded run: the clients and the faults of a scenario, then rest, then judgement.
- */
+/** Runs one seeded scenario: its clients and faults, then quiescence, then the history check. */
 import { MEMBERSHIP_TIMING } from '../protocols/membership/timing.ts';
 import { random } from '../../base/random.ts';
 import type { Protocol } from '../protocols/protocol.ts';
@@ -16,26 +14,26 @@ import { World, type WorldOptions } from './world.ts';
 
 export interface RunOptions extends WorldOptions {
   readonly judge?: Judge;
-  /** States of keys at rest; see `settle`. */
+  /** The quiescent key states; see `settle`. */
   readonly restful?: readonly string[];
-  /** False: the run ends with its last request; nothing heals. Default true. */
+  /** Whether to heal and quiesce after the last request. The default is true. */
   readonly settle?: boolean;
-  /** Bound on the steps until all has come to rest; see `settle`. */
+  /** The step limit for quiescence; see `settle`. */
   readonly maxSettleSteps?: number;
-  /** True: nodes come back by themselves; see `settle`. */
+  /** Whether nodes rejoin automatically; see `settle`. */
   readonly rejoins?: boolean;
-  /** What a membership would do in the end, before everything must come to rest. */
+  /** Does what a membership service eventually would, before the cluster must quiesce. */
   readonly heal?: (world: World) => void;
 }
 
 export interface Run {
   readonly world: World;
   readonly failure: Failure | undefined;
-  /** Messages handed to machines before everything healed. */
+  /** The number of messages delivered before healing. */
   readonly delivered: number;
 }
 
-/** Runs a scenario. The same scenario gives the same run, step by step. */
+/** Runs a scenario. The same scenario always produces the same steps. */
 export function simulate(protocol: Protocol, scenario: Scenario, options: RunOptions = {}): Run {
   const world = new World(protocol, scenario.world, options);
   const driver = new Driver(world, networkOf(scenario), fsyncOf(scenario));
@@ -47,12 +45,12 @@ export function simulate(protocol: Protocol, scenario: Scenario, options: RunOpt
   return { world, failure: world.failure, delivered: driver.delivered };
 }
 
-/** The same options for taking steps again. */
+/** Converts run options into the equivalent replay options. */
 export function againWith<O extends RunOptions>(options: O): O & ReplayOptions {
   return { ...options, comeToRest: (world) => comeToRest(world, options) };
 }
 
-/** Heals everything, and lets the world come to rest. */
+/** Heals all faults and lets the world quiesce. */
 function comeToRest(world: World, options: RunOptions): void {
   for (const host of world.hosts) if (!host.up) world.restart(host.id);
   if (!world.failure) options.heal?.(world);
@@ -65,12 +63,12 @@ function comeToRest(world: World, options: RunOptions): void {
     });
 }
 
-/** Time in which a healed system must have come to rest, µs. */
+/** Returns the time in µs within which a healed system must quiesce. */
 function patience(timing: Timing): number {
   return 200 * (waitsUs(timing) + (timing['roundTripUs'] ?? 0));
 }
 
-/** All that a request may have to wait for where the members stay as they are, µs. */
+/** Returns the total time in µs that a request may wait when membership is fixed. */
 function waitsUs(timing: Timing): number {
   const waits = Object.entries(timing).filter(
     ([name]) => !(name in MEMBERSHIP_TIMING) && name !== 'roundTripUs',
@@ -78,7 +76,7 @@ function waitsUs(timing: Timing): number {
   return waits.reduce((sum, [, us]) => sum + us, 0);
 }
 
-/** Time in which nodes that were away must be back, and all have come to rest, µs. */
+/** Returns the time in µs within which removed nodes must rejoin and the cluster must quiesce. */
 function absence(timing: Timing): number {
   const { suspectUs = 0, leaseUs = 0, stepUs = 0, stableUs = 0 } = timing;
   return patience(timing) + 20 * (suspectUs + leaseUs + stepUs + stableUs);

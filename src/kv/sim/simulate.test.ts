@@ -15,7 +15,7 @@ function run(seed: number, limits: ScenarioLimits = LIMITS): Run {
   return simulate(TINY, drawScenario(seed, limits), OPTIONS);
 }
 
-/** Seeds 1 … `seeds` until one fails. */
+/** Tries seeds 1 to `seeds` until one fails. */
 function hunt(bug: string, seeds: number): { seed: number; run: Run } | undefined {
   for (let seed = 1; seed <= seeds; seed++) {
     const found = run(seed, { ...LIMITS, bugs: [bug] });
@@ -24,7 +24,7 @@ function hunt(bug: string, seeds: number): { seed: number; run: Run } | undefine
   return undefined;
 }
 
-test('a sound protocol stands every seed, crashes included', () => {
+test('a correct protocol passes every seed, including those with crashes', () => {
   let faults = 0;
   for (let seed = 1; seed <= 1000; seed++) {
     const { failure, world } = run(seed);
@@ -34,7 +34,7 @@ test('a sound protocol stands every seed, crashes included', () => {
   expect(faults).toBeGreaterThan(300);
 });
 
-test('a seed gives the same run, step by step, and its list of steps the same again', () => {
+test('a seed always produces the same steps, and replaying them reproduces the run', () => {
   for (const seed of [1, 7, 42]) {
     const { world } = run(seed);
     expect(run(seed).world.steps).toEqual(world.steps);
@@ -56,7 +56,7 @@ const ANOMALY: Record<(typeof TINY_BUGS)[number], string> = {
 };
 
 describe.each(TINY_BUGS)('%s', (bug) => {
-  test('is found, shrinks to few steps, and those steps fail only with the bug', () => {
+  test('is detected and shrinks to a few steps that fail only with the bug', () => {
     const found = hunt(bug, 300);
     const { world, failure } = found?.run ?? {};
     expect(failure?.kind).toBe(ANOMALY[bug]);

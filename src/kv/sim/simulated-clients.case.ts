@@ -1,5 +1,5 @@
 /**
- * The clients of a scenario: each asks its node, waits for the answer, thinks, and asks again.
+ * The clients of a scenario. Each sends a request to its node, waits for the response and a think time, and repeats.
  */
 import type { Op, Outcome } from '../../base/operation.ts';
 import { BACK_OFF } from '../../base/outcomes.ts';
@@ -8,7 +8,7 @@ import type { Driver } from './driver.ts';
 import { Requests } from './requests.case.ts';
 import type { Scenario } from './scenario.case.ts';
 
-/** Where the protocol has no guess of its own. */
+/** The round-trip time to assume if the protocol has no estimate. */
 const ROUND_TRIP_US = 1000;
 
 export class SimulatedClients {
@@ -17,7 +17,7 @@ export class SimulatedClients {
   readonly #requests: Requests;
   readonly #random: Random;
   readonly #asked = new Map<number, { readonly client: number; readonly op: Op }>();
-  /** How often each client changed its node. */
+  /** The number of times that each client has switched nodes. */
   readonly #moves: number[] = [];
   #left: number;
 
@@ -36,7 +36,7 @@ export class SimulatedClients {
     for (let client = 0; client < scenario.clients; client++) this.#askLater(client);
   }
 
-  /** True: all requests were made and answered. */
+  /** Whether all requests have been issued and completed. */
   get done(): boolean {
     return this.#left === 0 && this.#driver.world.ledger.open.size === 0;
   }
@@ -47,7 +47,7 @@ export class SimulatedClients {
     this.#driver.at(this.#driver.world.atUs + wait, () => this.#ask(client));
   }
 
-  /** The node does not serve: the client goes to the next one, after a while. */
+  /** Moves a rejected client to the next node after a backoff. */
   #moveOn(client: number): void {
     const { backOffUs, world } = this.#scenario;
     this.#moves[client] = (this.#moves[client] ?? 0) + 1;
@@ -64,7 +64,7 @@ export class SimulatedClients {
     const node = ((client % homes) + (this.#moves[client] ?? 0)) % config.nodes;
     const id = world.stepId + 1;
     const op = this.#requests.next();
-    // Put down first: the answer may come within the step that asks.
+    // Register the request first, because the response may arrive within the same step.
     this.#asked.set(id, { client, op });
     if (world.request(node, client, op, deadlineUs)) {
       this.#left--;

@@ -8,7 +8,7 @@ import type { Driver } from './driver.ts';
 import type { FaultyNetwork } from './faulty-network.ts';
 import type { SimulatedNodes } from './simulated-nodes.ts';
 
-/** Time between two looks at the state, and time after which an unanswered command is repeated, µs. */
+/** The polling interval, and the time after which a command without a response is repeated, in µs. */
 const LOOK_US = 20_000;
 const SAY_AGAIN_US = 1_000_000;
 
@@ -17,7 +17,7 @@ type Done = (did: boolean) => void;
 export class SimulatedMembers implements Members {
   readonly #driver: Driver<FaultyNetwork>;
   readonly #nodes: SimulatedNodes;
-  /** Callbacks for the answers to commands, by their numbers. */
+  /** The response callbacks of admin commands, by command id. */
   readonly #answers = new Map<number, (result: Result) => void>();
 
   constructor(driver: Driver<FaultyNetwork>, nodes: SimulatedNodes) {
@@ -43,7 +43,7 @@ export class SimulatedMembers implements Members {
     return told((done) => this.#change(node, 'LEAVE', left, GO_WITHIN_MS * 1000, done));
   }
 
-  /** A node that serves is in the view already, so only its removal has to be waited for. */
+  /** A serving node is already in the view, so only a removal has to be waited for. */
   has(node: NodeName, wanted: boolean): Work<boolean> {
     const isIn = (): boolean => this.#view().members.some(({ id }) => id === nodeId(node));
     return told((done) => {
@@ -55,7 +55,8 @@ export class SimulatedMembers implements Members {
   add(): Work<NodeName> {
     return now(() => {
       const name = this.#nodes.add();
-      if (name === undefined) throw new Error('there are no names of nodes left');
+      if (name === undefined)
+        throw new Error('Cannot add a node: the cluster has reached its maximum size');
       return name;
     });
   }
@@ -64,7 +65,7 @@ export class SimulatedMembers implements Members {
     return now(() => this.#nodes.remove(node));
   }
 
-  /** Sends the command until it has had its effect: again if it was refused, or the node began another life. */
+  /** Sends a command until it has taken effect, repeating it after a rejection or a restart of the node. */
   #change(
     name: NodeName,
     word: string,
@@ -109,7 +110,7 @@ export class SimulatedMembers implements Members {
     look();
   }
 
-  /** The latest view that any node reports. */
+  /** Returns the latest view that any node reports. */
   #view(): Pick<NodeStatus, 'epoch' | 'members'> {
     const none: Pick<NodeStatus, 'epoch' | 'members'> = { epoch: 0, members: [] };
     return this.#nodes.statuses().reduce((a, b) => (b.epoch > a.epoch ? b : a), none);

@@ -1,6 +1,6 @@
 /**
- * The nodes of a simulated cluster as processes on machines: they are started, killed and paused, their disks fail and
- * their clocks are changed, and they write a log.
+ * The simulated nodes as processes on machines. They can be started, killed and paused, suffer disk and clock faults,
+ * and write a log.
  */
 import { nodeStatus } from '../protocols/status.ts';
 import { nodeId, nodeName } from '../../base/node-name.ts';
@@ -16,7 +16,7 @@ import type { SimConditions } from '../../harness/plan/sim-conditions.ts';
 import type { Driver } from './driver.ts';
 import type { FaultyNetwork } from './faulty-network.ts';
 
-/** A process that ended although no fault killed it. */
+/** A process that exited without being killed by a fault. */
 export interface Exit {
   readonly node: NodeName;
   readonly code: number | null;
@@ -28,43 +28,43 @@ export interface NodesOptions {
   readonly driver: Driver<FaultyNetwork>;
   readonly conditions: SimConditions;
   readonly random: Random;
-  /** Scale of the timers of links. */
+  /** The scale factor of the link timers. */
   readonly scale: number;
   readonly onExit: (exit: Exit) => void;
-  /** Called when the connections of a node to its clients are lost. */
+  /** Called when a node's client connections are lost. */
   readonly onDown: (node: NodeName) => void;
 }
 
 interface Node {
   readonly id: NodeId;
   readonly name: NodeName;
-  /** True: the node was removed for good. */
+  /** Whether the node has been removed permanently. */
   removed: boolean;
-  /** Counts starts and ends, so that work that was begun in one life is not finished in another. */
+  /** Incremented on every start and exit, so that work begun by one process is not completed by the next. */
   life: number;
   starting: boolean;
-  /** Faults that pause the node, and since when it is paused. */
+  /** The faults that currently pause the node, and the time at which the pause began. */
   readonly pausedBy: Set<number>;
   pausedUs: number;
   readonly log: string[];
-  /** Effects on its disk, by fault. */
+  /** The active disk faults, by fault id. */
   readonly disks: Map<number, DiskEffect>;
   readonly diskCounters: Record<string, number>;
-  /** Jumps of its clock that have to be taken back, by fault, µs. */
+  /** The clock jumps to revert, in µs by fault id. */
   readonly jumped: Map<number, number>;
 }
 
-/** The most lines of a log that are kept. */
+/** The maximum number of log lines to keep. */
 const LOG_LINES = 200;
-/** Number of last lines that an exit reports. */
+/** The number of final log lines that an exit reports. */
 const LAST_LINES = 20;
-/** Peers close their links to a node that is silent for this long, µs. */
+/** Peers close their links to a node that has been silent for this many µs. */
 const SILENCE_US = 400_000;
-/** Between two looks whether a disk fault was felt, µs. */
+/** The interval in µs at which a disk fault is polled for its effect. */
 const LOOK_US = 10_000;
-/** Time to write a group of records, before its fsync, µs. */
+/** The time in µs to write a group of records, before its fsync. */
 const WRITE_US = 1;
-/** Exit code of a replica whose disk failed. */
+/** The exit code of a replica whose disk has failed. */
 const DISK_FAILED = 255;
 
 export class SimulatedNodes {
@@ -90,12 +90,12 @@ export class SimulatedNodes {
     return this.#of(name).pausedBy.size > 0;
   }
 
-  /** True: it runs and answers requests. */
+  /** Reports whether the node is running and not paused. */
   answers(name: NodeName): boolean {
     return this.isUp(name) && !this.isPaused(name);
   }
 
-  /** A number that changes whenever the node starts or ends. */
+  /** Returns a number that changes whenever the node starts or exits. */
   lifeOf(name: NodeName): number {
     return this.#of(name).life;
   }
@@ -104,14 +104,14 @@ export class SimulatedNodes {
     return this.#of(name).log;
   }
 
-  /** Writes a line to its log. */
+  /** Appends a line to the node's log. */
   say(node: NodeId, text: string): void {
     const { log } = this.#nodes[node] as Node;
     log.push(`${(this.#o.driver.world.atUs / 1e6).toFixed(6)} ${text}`);
     if (log.length > LOG_LINES) log.shift();
   }
 
-  /** The present status of the node; undefined: it does not answer. */
+  /** Returns the node's current status, or undefined if it is not responding. */
   status(name: NodeName): NodeStatus | undefined {
     if (!this.answers(name)) return undefined;
     const { world } = this.#o.driver;
@@ -119,12 +119,12 @@ export class SimulatedNodes {
     return nodeStatus(world.protocol.machine.status(world.hosts[id]?.state, world.nowUs(id)));
   }
 
-  /** The status of all nodes that answer. */
+  /** Returns the status of every responsive node. */
   statuses(): NodeStatus[] {
     return this.names.flatMap((name) => this.status(name) ?? []);
   }
 
-  /** Ends the process at once. False: it did not run. */
+  /** Kills the process. Returns false if it was not running. */
   kill(name: NodeName): boolean {
     const node = this.#of(name);
     if (!this.isUp(name) && !node.starting) return false;
@@ -132,7 +132,7 @@ export class SimulatedNodes {
     return true;
   }
 
-  /** Ends the process by an unplanned crash. */
+  /** Terminates the process with an unplanned crash. */
   crash(name: NodeName, code: number | null, signal: string | null, last: string): void {
     if (!this.isUp(name)) return;
     const node = this.#of(name);
@@ -141,7 +141,10 @@ export class SimulatedNodes {
     this.#o.onExit({ node: name, code, signal, log: node.log.slice(-LAST_LINES) });
   }
 
-  /** Starts the process again, with its old disk. `done`: it runs; false: it ran already, or was killed. */
+  /**
+   * Restarts the process with its old disk. `done` receives false if it was already running or was killed while
+   * starting.
+   */
   start(name: NodeName, done: (started: boolean) => void): void {
     const node = this.#of(name);
     if (this.isUp(name) || node.starting || node.removed) return done(false);
@@ -157,7 +160,7 @@ export class SimulatedNodes {
     });
   }
 
-  /** Starts a new node; undefined: there are no names left. */
+  /** Starts a new node. Returns undefined if the cluster has reached its maximum size. */
   add(): NodeName | undefined {
     const { world } = this.#o.driver;
     const node = newNode(world.hosts.length);
@@ -167,13 +170,13 @@ export class SimulatedNodes {
     return undefined;
   }
 
-  /** Ends a node for good. */
+  /** Removes a node permanently. */
   remove(name: NodeName): void {
     this.kill(name);
     this.#of(name).removed = true;
   }
 
-  /** Pauses the node until the last fault that pauses it is over. False: it did not run. */
+  /** Pauses the node until every fault that pauses it has ended. Returns false if it was not running. */
   pause(name: NodeName, fault: number): boolean {
     const node = this.#of(name);
     if (!this.isUp(name)) return false;
@@ -202,7 +205,7 @@ export class SimulatedNodes {
     driver.goOn(node.id);
   }
 
-  /** Disturbs its disk or its clock until `mend`. */
+  /** Injects a disk or clock fault, which lasts until it is healed. */
   disturb(name: NodeName, fault: number, effect: ProgramEffect): void {
     const node = this.#of(name);
     if ('clock' in effect) return this.#disturbClock(node, fault, effect);
@@ -210,7 +213,7 @@ export class SimulatedNodes {
     if ('atOnce' in effect && effect.atOnce) this.#probe(node);
   }
 
-  /** Counts of the effects on its disk so far. */
+  /** Returns the effect counters of the node's disk faults. */
   diskCounters(name: NodeName): Readonly<Record<string, number>> {
     return this.#of(name).diskCounters;
   }
@@ -221,12 +224,15 @@ export class SimulatedNodes {
     else node.disks.delete(fault);
   }
 
-  /** Lets the log write and sync a group, even if it is empty. */
+  /** Writes and syncs a group, even an empty one. */
   #probe(node: Node): void {
     if (this.#o.driver.world.hosts[node.id]?.up === true) this.#group(node, () => {});
   }
 
-  /** Writes something for a disk fault without effect so far. `done`: that is over, or the node has ended. */
+  /**
+   * Forces a write to trigger a disk fault that has had no effect yet. `done` is called when it completes or the node
+   * exits.
+   */
   feel(name: NodeName, done: () => void): void {
     const node = this.#of(name);
     if (!this.answers(name)) return done();
@@ -243,7 +249,7 @@ export class SimulatedNodes {
 
   #sync(id: NodeId): void {
     const node = this.#nodes[id];
-    // A first node that is just being made: its writes are on disk before anything happens.
+    // The initial nodes are still being constructed, and their writes become durable before the run starts.
     if (node === undefined) return void this.#o.driver.world.durable(id);
     this.#group(node, () => this.#o.driver.world.durable(id));
   }
@@ -263,7 +269,7 @@ export class SimulatedNodes {
     const sync = (): void => {
       if (suffers(({ disk }) => disk === 'lose-unsynced' || disk === 'torn')) {
         bump(node.diskCounters, 'died');
-        this.crash(node.name, null, 'SIGKILL', `the machine died before its disk was synced`);
+        this.crash(node.name, null, 'SIGKILL', `the machine crashed before its disk was synced`);
       } else if (suffers((effect) => effect.disk === 'eio' && effect.onSync))
         this.#diskFails(node, 'eio', 'syncsFailed');
       else done();
@@ -291,7 +297,7 @@ export class SimulatedNodes {
     const { driver, random } = this.#o;
     node.life++;
     node.starting = false;
-    // A group that was being written may have reached the disk, or not; a disk that fails has not taken it.
+    // A group in progress may or may not have reached the disk, but never if the disk is faulty.
     driver.world.crash(node.id, random.chance(1, 2) && node.disks.size === 0);
     if (node.pausedBy.size > 0) {
       node.pausedBy.clear();
@@ -351,7 +357,7 @@ export class SimulatedNodes {
 
   #of(name: NodeName): Node {
     const node = this.#nodes[nodeId(name) ?? -1];
-    if (node === undefined) throw new Error(`there is no node ${name}`);
+    if (node === undefined) throw new Error(`Unknown node ${name}`);
     return node;
   }
 }

@@ -1,36 +1,39 @@
 /**
- * A client's session with a simulated node. The connection is made again when it is lost, there is one operation at a
- * time, and nothing is ever sent twice: the same rules as for sessions with real nodes, in virtual time.
+ * A client's session with a simulated node. It follows the same rules as a real session, in virtual time: it reconnects
+ * after a lost connection, runs one operation at a time and never retries.
  */
 import type { NodeName, Op, Outcome } from '../../base/operation.ts';
 import { NOT_CONNECTED, outcomeOfSilence } from '../../base/outcomes.ts';
 import type { Session } from '../../harness/target.ts';
 
-/** Time between two attempts to connect, µs. */
+/** The time between connection attempts, in µs. */
 const RETRY_US = 100_000;
 
-/** What a session needs from its system. */
+/** The transport that a session uses. */
 export interface Line {
   nowUs(): number;
   at(us: number, what: () => void): void;
-  /** Delay of the next message between client and node, µs. */
+  /** Draws the delay of the next message between client and node, in µs. */
   delayUs(): number;
-  /** The present connection; undefined: the node does not answer. It is another one in each life of the node. */
+  /**
+   * Returns an id for the current connection, which changes when the node restarts, or undefined if it is not
+   * responding.
+   */
   connection(): number | undefined;
-  /** Sends a request. `asked` gets its number once the node takes it; `answered` may be called before. */
+  /** Sends a request. `onAccepted` receives its id once the node has taken it; `onResponse` may be called earlier. */
   ask(
     op: Op,
     answered: (outcome: Outcome) => void,
     asked: (request: number | undefined) => void,
   ): void;
-  /** The client of this request has left. */
+  /** Reports that the client of this request has disconnected. */
   leave(request: number): void;
 }
 
 interface Open {
   readonly op: Op;
   readonly done: (outcome: Outcome) => void;
-  /** Number of the request at the node, once it got there. */
+  /** The request's id at the node, once it has arrived there. */
   request: number | undefined;
 }
 
@@ -57,7 +60,8 @@ export class SimulatedSession implements Session {
 
   submit(op: Op, done: (outcome: Outcome) => void): void {
     const line = this.#line;
-    if (this.#open !== undefined) throw new Error('a session carries one operation at a time');
+    if (this.#open !== undefined)
+      throw new Error('A session supports only one operation at a time');
     const connection = this.#connection;
     if (connection === undefined || this.#closed)
       return line.at(line.nowUs(), () => done(NOT_CONNECTED));
@@ -76,7 +80,7 @@ export class SimulatedSession implements Session {
     this.#connection = undefined;
   }
 
-  /** The node's process has ended. The client notices it a little later. */
+  /** Reports that the node's process has exited. The client notices after a network delay. */
   broken(): void {
     const connection = this.#connection;
     if (connection === undefined) return;
@@ -93,7 +97,7 @@ export class SimulatedSession implements Session {
       (outcome) => line.at(line.nowUs() + line.delayUs(), () => this.#answered(open, outcome)),
       (request) => {
         open.request = request;
-        // The client left while the request waited for its turn.
+        // The client disconnected while the request was queued at a paused node.
         if (this.#open !== open) this.#leave(open);
       },
     );
@@ -105,7 +109,7 @@ export class SimulatedSession implements Session {
     open.done(outcome);
   }
 
-  /** Closes the connection; an open request stays without an answer. */
+  /** Closes the connection, leaving a pending request without a response. */
   #lost(why: 'timeout' | 'connection lost'): void {
     const open = this.#open;
     this.#open = undefined;

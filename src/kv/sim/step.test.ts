@@ -43,7 +43,7 @@ const steps = fc
   .tuple(action, fc.nat(9999), fc.nat(1e9))
   .map(([a, id, atUs]) => ({ ...a, id, atUs }) as Step);
 
-test('a step is read back as it was written, whatever remark follows', () => {
+test('round-trips a step, ignoring any trailing comment', () => {
   fc.assert(
     fc.property(steps, (step) => {
       expect(parseStep(formatStep(step))).toEqual(step);
@@ -52,7 +52,7 @@ test('a step is read back as it was written, whatever remark follows', () => {
   );
 });
 
-test('reads as a person would write it', () => {
+test('parses hand-written steps', () => {
   const step: Step = { id: 5, atUs: 340, do: 'deliver', keep: false, cause: 4, to: 1, nth: 1 };
   expect(formatStep(step)).toBe('5 @340 deliver 4>n2/2');
   expect(parseStep('')).toBeUndefined();
@@ -68,6 +68,6 @@ test.each([
   '5 @1 request n1 write k0 7',
   '5 @1 request n1 c0 write k0 [7',
   '5 @1 gone x',
-])('says which line is no step: %s', (line) => {
+])('quotes an invalid line: %s', (line) => {
   expect(() => parseStep(line)).toThrow(UserError);
 });

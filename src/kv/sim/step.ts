@@ -1,8 +1,8 @@
 /**
- * A run as a list of steps: every choice that was made, and nothing else. A step keeps its number when others are left
- * out. A message is named by the step that sent it, its receiver, and its place among the messages of that step to that
- * receiver, so that a shortened list still names the same messages. The written form is for people and programs;
- * everything after `#` is a remark.
+ * A run as a list of steps, which records every choice and nothing else. A step keeps its number when others are
+ * removed. A message is named by the step that sent it, its receiver and its index among that step's messages to that
+ * receiver, so a shortened list still refers to the same messages. The text form is readable by both people and
+ * programs; everything after `#` is a comment.
  *
  *     4 @250 request n1 c0 write k0 7
  *     5 @340 deliver 4>n2
@@ -12,7 +12,7 @@ import { nodeId, nodeName } from '../../base/node-name.ts';
 import type { NodeId, Op, Value } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 
-/** Names a message: the `nth` (from 0) that step `cause` sent to node `to`. */
+/** Identifies the `nth` message (from 0) that step `cause` sent to node `to`. */
 export interface MessageName {
   readonly cause: number;
   readonly to: NodeId;
@@ -20,7 +20,7 @@ export interface MessageName {
 }
 
 export type Action =
-  /** A client sends a request. `withinUs`: time until its deadline, on the node's clock. */
+  /** A client sends a request. `withinUs` is its timeout by the node's clock. */
   | {
       readonly do: 'request';
       readonly node: NodeId;
@@ -28,24 +28,24 @@ export type Action =
       readonly op: Op;
       readonly withinUs: number;
     }
-  /** The client of the request of that step leaves without an answer. */
+  /** The client of the request from that step disconnects. */
   | { readonly do: 'gone'; readonly request: number }
-  /** `keep`: a copy stays under way (the network repeats it). */
+  /** A message is delivered. With `keep`, a duplicate stays in flight. */
   | ({ readonly do: 'deliver'; readonly keep: boolean } & MessageName)
   | ({ readonly do: 'drop' } & MessageName)
   | { readonly do: 'timer'; readonly node: NodeId; readonly timer: string }
-  /** The fsync that is under way returns. */
+  /** The fsync in progress completes. */
   | { readonly do: 'durable'; readonly node: NodeId }
   /**
-   * The process dies: memory, timers and what was not on disk are lost. `crash-synced`: the group that was being
-   * written did reach the disk, although nobody was told.
+   * The process crashes and loses its memory, timers and unsynced records. With `crash-synced`, the group in progress
+   * reaches the disk, although the process never learns of it.
    */
   | { readonly do: 'crash' | 'crash-synced'; readonly node: NodeId }
-  /** `restart-empty`: its disk is lost as well. */
+  /** The process restarts. With `restart-empty`, it has also lost its disk. */
   | { readonly do: 'restart' | 'restart-empty'; readonly node: NodeId }
-  /** The words are those of the protocol's `admin`. */
+  /** An admin command, in the syntax of the protocol's `admin`. */
   | { readonly do: 'admin'; readonly node: NodeId; readonly words: readonly string[] }
-  /** A brand-new node boots; `node` is its id, the next that is free. */
+  /** A new node boots with the next free id. */
   | { readonly do: 'add'; readonly node: NodeId }
   | {
       readonly do: 'clock';
@@ -55,15 +55,15 @@ export type Action =
     };
 
 /**
- * `bump`: the clock jumps by this many µs (backward: it stands still until true time has caught up). `rate`: it gains
- * this many parts per million from now on. `skew`: the wall clock is wrong by this many ms.
+ * `bump` moves the clock by this many µs; after a negative bump, it stalls until true time catches up. `rate` sets its
+ * drift in parts per million. `skew` offsets the wall clock by this many ms.
  */
 export type ClockChange = 'bump' | 'rate' | 'skew';
 
-/** `id`: its number, unique and ascending in a list. `atUs`: true time; never decreases. */
+/** `id` is unique and ascending within a list. `atUs` is the true time, which never decreases. */
 export type Step = Action & { readonly id: number; readonly atUs: number };
 
-/** One line, without a remark. */
+/** Formats a step as one line, without a comment. */
 export function formatStep(step: Step): string {
   return `${step.id} @${step.atUs} ${formatAction(step)}`;
 }
@@ -72,7 +72,7 @@ function formatAction(a: Action): string {
   switch (a.do) {
     case 'request': {
       const deadline = a.withinUs === NO_DEADLINE ? '' : ` within ${a.withinUs}`;
-      // `#` would begin a remark, so it is escaped in values.
+      // `#` would start a comment, so it is escaped in values.
       const json = JSON.stringify(a.op.value).replaceAll('#', '\\u0023');
       const value = a.op.value === null ? '' : ` ${json}`;
       return `request ${nodeName(a.node)} c${a.client}${deadline} ${a.op.f} k${a.op.key}${value}`;
@@ -94,21 +94,21 @@ function formatAction(a: Action): string {
   }
 }
 
-/** A request without a deadline: a thousand seconds. */
+/** The timeout that stands for no deadline: a thousand seconds. */
 export const NO_DEADLINE = 1_000_000_000;
 
 export function formatMessageName(m: MessageName): string {
   return `${m.cause}>${nodeName(m.to)}${m.nth === 0 ? '' : `/${m.nth + 1}`}`;
 }
 
-/** Reads one line; undefined: it is empty or a remark. Throws a `UserError` that quotes a wrong line. */
+/** Parses one line. Returns undefined for a blank line or a comment, and throws a `UserError` for an invalid one. */
 export function parseStep(line: string): Step | undefined {
   const text = line.replace(/(^|\s)#.*$/, '').trim();
   if (text === '') return undefined;
   const found = /^(\d+) +@(\d+) +([a-z-]+) +(.+)$/.exec(text);
   const action = found && parseAction(found[3] as string, found[4] as string);
   if (!found || !action)
-    throw new UserError(`not a step: ${line.trim()}`, 'A step reads like: 5 @340 deliver 4>n2');
+    throw new UserError(`Invalid step: ${line.trim()}`, 'Example: 5 @340 deliver 4>n2');
   return { ...action, id: Number(found[1]), atUs: Number(found[2]) };
 }
 
@@ -172,7 +172,7 @@ function parseValue(text: string | undefined): Value {
   try {
     return JSON.parse(text) as Value;
   } catch {
-    throw new UserError(`not a value: ${text}`, 'Values are written as JSON.');
+    throw new UserError(`Invalid value: ${text}`, 'Values must be valid JSON.');
   }
 }
 

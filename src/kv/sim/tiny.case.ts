@@ -1,6 +1,6 @@
 /**
- * A protocol small enough to be seen through, for the simulator's own tests: node 1 holds
- * everything, on disk before it answers; the others ask it, again and again until it answers.
+ * A minimal protocol for testing the simulator itself. Node 1 stores everything and syncs before it responds; the other
+ * nodes forward requests to it and retransmit until it does.
  */
 import { BARE } from '../protocols/bare.case.ts';
 import type { Bytes, Command, NodeRef, Result } from '../../base/operation.ts';
@@ -14,7 +14,7 @@ type Message =
 interface Entry {
   readonly key: string;
   readonly value: Bytes | null;
-  /** Who asked, and what it is told, however often it asks. */
+  /** Identifies the request, so that a retransmission gets the same result. */
   readonly name: string;
   readonly result: Result;
 }
@@ -31,7 +31,7 @@ interface State {
 
 type Out = Effects<Message, Entry>;
 
-/** Planted bugs of this protocol, each for one thing that the simulator must notice. */
+/** The injectable bugs of this protocol, each of which exercises one check of the simulator. */
 export const TINY_BUGS = [
   'applies-copies-twice',
   'reads-its-cache',
@@ -45,7 +45,7 @@ export const TINY_BUGS = [
 const bug = (s: State, name: (typeof TINY_BUGS)[number]): boolean => s.config.bugs.has(name);
 const text = (value: Bytes | null): string => (value ? Buffer.from(value).toString() : '');
 
-/** What a command makes of a value; `value` absent: it writes nothing. */
+/** Evaluates a command on a value. `value` is absent if the command writes nothing. */
 function evaluate(old: Bytes | null, command: Command): { result: Result; value?: Bytes | null } {
   switch (command.f) {
     case 'get':
@@ -79,7 +79,7 @@ function apply(s: State, name: string, command: Command, out: Out): Result {
   if (before && !bug(s, 'applies-copies-twice')) return before;
   const { result, value } = evaluate(s.store.get(command.key) ?? null, command);
   if (command.f === 'get') return result;
-  // A refusal is remembered too: a copy that comes late must not succeed after all.
+  // A rejection is also recorded, so that a delayed duplicate cannot succeed later.
   const kept = value === undefined ? (s.store.get(command.key) ?? null) : value;
   s.store.set(command.key, kept);
   s.answers.set(name, result);
@@ -129,7 +129,7 @@ function step(s: State, input: Input<Message, never>, out: Out): void {
   else if (input.kind === 'durable') out.event({ type: 'kept', detail: input.lsn });
 }
 
-/** The protocol. `writes-kept`: what was on disk is never forgotten. */
+/** The protocol. Its invariant `writes-kept` requires that durable writes are never lost. */
 export const TINY: Protocol<State, Message, Entry, never, { writes: number }> = {
   ...BARE,
   name: 'tiny',

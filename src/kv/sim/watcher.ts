@@ -1,48 +1,51 @@
-/** Interfaces to watch the steps of a world. */
+/** The interfaces for observing the steps of a world. */
 import type { Command, NodeId, NodeRef, Outcome, Result } from '../../base/operation.ts';
 import type { ProtocolEvent, TimerId } from '../protocols/machine.ts';
 import type { MessageName } from './step.ts';
 
-/** A timer that is set. Setting it again makes a new object. */
+/** An armed timer. Resetting it creates a new object. */
 export interface Armed {
   readonly node: NodeId;
   readonly timer: TimerId;
-  /** True time at which it is due, µs. */
+  /** The true time at which it is due, in µs. */
   readonly dueUs: number;
-  /** The time that the node's clock then shows, µs. */
+  /** The local time at which it is due, in µs. */
   readonly localUs: number;
 }
 
-/** A message under way. */
+/** A message in flight. */
 export interface Envelope extends MessageName {
   readonly from: NodeRef;
-  /** The incarnation of the receiver; a later one does not get it. */
+  /** The receiver's incarnation when it was sent. A later incarnation does not receive it. */
   readonly incarnation: number;
   readonly message: unknown;
-  /** Number of copies that a driver has yet to deliver. */
+  /** The number of copies that the driver has yet to deliver. */
   copies: number;
 }
 
-/** What went wrong, and in which step. */
+/** A failure and the step in which it occurred. */
 export interface Failure {
-  /** `crash`: the machine threw. `answer`: it answered a request twice. `history`, `progress`: judged at the end. */
+  /**
+   * `crash` means that the state machine threw, and `answer` that it responded twice. `history` and `progress` are
+   * checked at the end.
+   */
   readonly kind: 'invariant' | 'crash' | 'answer' | 'history' | 'progress';
-  /** Name of the invariant, or what was judged. */
+  /** The name of the invariant or check that failed. */
   readonly name: string;
   readonly message: string;
   readonly step: number;
-  /** `crash`: what was thrown. */
+  /** The exception, for a `crash`. */
   readonly thrown?: unknown;
 }
 
-/** Gets the effects of each step. Called inside the step: only note them, take no further step. */
+/** Receives the effects of each step. Its methods are called within the step and must not take another one. */
 export interface Watcher {
   sent(envelope: Envelope): void;
   armed(armed: Armed): void;
   syncing(node: NodeId): void;
   answered(request: number, outcome: Outcome): void;
   event(node: NodeId, event: ProtocolEvent): void;
-  /** The answer to an admin command. */
+  /** Receives the response to an admin command. */
   ordered(id: number, result: Result): void;
 }
 
@@ -55,21 +58,21 @@ export const NOBODY: Watcher = {
   event() {},
 };
 
-/** Gets what only traces need. Called inside the step. */
+/** Receives the additional events that traces need. Its methods are called within the step. */
 export interface Witness {
   sent(envelope: Envelope): void;
   received(envelope: Envelope): void;
   lost(envelope: Envelope): void;
   asked(node: NodeId, id: number, client: number, command: Command): void;
   replied(node: NodeId, id: number, result: Result): void;
-  /** A request ended without a reply. */
+  /** Called when a request ends without a response. */
   gaveUp(node: NodeId, id: number, outcome: Outcome): void;
   timer(armed: Armed): void;
   event(node: NodeId, event: ProtocolEvent): void;
   crashed(node: NodeId): void;
   booted(node: NodeId, incarnation: number): void;
-  /** A step of that node is over. */
+  /** Called at the end of a node's step. */
   stepped(node: NodeId, state: unknown): void;
-  /** What had waited for the disk left after that step. */
+  /** Called after the effects that waited for the disk have been performed. */
   released(node: NodeId, state: unknown): void;
 }

@@ -3,31 +3,34 @@ import type { Wire } from '../codec/translate.ts';
 import type { Timing } from '../protocols/machine.ts';
 import type { ClockLaw } from '../../harness/plan/sim-conditions.ts';
 
-/** The type of a key. It has operations of one kind only, so that every answer can be read and judged. */
+/** The type of a key. Each key has operations of one type only, so that every response can be decoded and checked. */
 export type KeyKind = 'register' | 'counter' | 'list';
 
-/** Everything that a world is made from. Together with the steps it is the whole run. */
+/** The complete configuration of a world. Together with the steps, it determines the run. */
 export interface WorldConfig {
-  /** Number of machines, with ids 0 … nodes − 1. */
+  /** The number of nodes, with ids 0 … nodes − 1. */
   readonly nodes: number;
-  /** Number of those, from id 0, that are there from the start (`Config.acceptors`); absent: all. */
+  /** The number of initial members, starting at id 0 (`Config.acceptors`). The default is all nodes. */
   readonly acceptors?: number;
   readonly timing: Timing;
   readonly options: Readonly<Record<string, boolean | number>>;
-  /** Mode, by name; absent: the protocol's first. */
+  /** The name of the mode. The default is the protocol's first. */
   readonly mode?: string;
   readonly bugs: readonly string[];
-  /** Seed of the machines' random choices; null: they make none. */
+  /** The seed for the state machines' random choices, or null to disable randomness. */
   readonly seed: number | null;
-  /** The kind of each key. */
+  /** The type of each key. */
   readonly keys: readonly KeyKind[];
-  /** One format for all keys, whose number is then unlimited; absent: the format follows from each of `keys`. */
+  /** A single encoding for any number of keys. By default, each key's encoding follows from `keys`. */
   readonly wire?: Wire;
-  /** The clock of each node; absent: all are true. */
+  /** The clock of each node. By default, all clocks show true time. */
   readonly clocks?: readonly ClockLaw[];
-  /** Wall clock at the beginning, ms since 1970. Later incarnations are taken from it; absent: they are 1, 2, 3, … */
+  /**
+   * The initial wall clock time in Unix milliseconds, from which later incarnations are derived. Without it, they are
+   * 1, 2, 3, …
+   */
   readonly wallMs?: number;
 }
 
-/** Width of the elements of list keys, in bytes. */
+/** The width of each element of a list key, in bytes. */
 export const ELEMENT_BYTES = 6;

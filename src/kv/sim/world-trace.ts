@@ -1,4 +1,4 @@
-/** Turns what happens in a world into trace events. The id of a message is its name in the list of steps. */
+/** Converts the events of a world into trace events. A message's id is its name in the step list. */
 import { nodeName } from '../../base/node-name.ts';
 import type { Command, NodeId, Outcome, Result } from '../../base/operation.ts';
 import type { TraceEvent } from '../../base/trace-event.ts';
@@ -16,7 +16,7 @@ export class WorldTrace implements Witness {
   readonly #asked = new Set<string>();
   readonly #tracers = new Map<NodeId, Tracer>();
 
-  /** `nowUs`: true time since the run began. */
+  /** `nowUs` returns the true time since the run began. */
   constructor(protocol: Protocol, nowUs: () => number, emit: (event: TraceEvent) => void) {
     this.#protocol = protocol;
     this.#nowUs = nowUs;
@@ -69,7 +69,7 @@ export class WorldTrace implements Witness {
 
   crashed(node: NodeId): void {
     this.#emit({ type: 'crash', at: this.#nowUs(), node: nodeName(node) });
-    // The next life begins without a state.
+    // The next incarnation starts with no traced state.
     this.#tracers.delete(node);
   }
 

@@ -27,7 +27,7 @@ function only(w: World): Envelope {
 
 const write = (value: number) => ({ f: 'write', key: 0, value }) as const;
 
-test('what names a log position leaves when it is on disk, not before', () => {
+test('sends an effect with a log position only once that position is durable', () => {
   const w = world();
   expect(w.request(0, 0, write(1), NO_DEADLINE)).toBe(true);
   expect(w.ledger.open.size).toBe(1);
@@ -39,7 +39,7 @@ test('what names a log position leaves when it is on disk, not before', () => {
   expect(w.durable(0)).toBe(false);
 });
 
-test('a crash loses what is not on disk, ends the connections, and nothing reaches the next life', () => {
+test('a crash loses unsynced records, closes connections and delivers nothing to the next incarnation', () => {
   const w = world();
   w.request(0, 0, write(1), NO_DEADLINE);
   w.durable(0);
@@ -55,7 +55,7 @@ test('a crash loses what is not on disk, ends the connections, and nothing reach
   expect(Buffer.from(TINY.peek(w.hosts[0]?.state as never, 'k0').value ?? []).toString()).toBe('1');
 });
 
-test('a kept copy can be delivered again, a lost one cannot', () => {
+test('a duplicated message can be delivered again, but a dropped one cannot', () => {
   const w = world();
   w.request(1, 0, { f: 'add', key: 1, value: 1 }, NO_DEADLINE);
   const ask = only(w);
@@ -66,7 +66,7 @@ test('a kept copy can be delivered again, a lost one cannot', () => {
   expect(w.steps.map((s) => s.do)).toEqual(['request', 'deliver', 'deliver']);
 });
 
-test('timers go by the clock of their node', () => {
+test('timers follow the clock of their node', () => {
   const w = world({
     clocks: [
       { offsetUs: 7, ppm: 0 },
@@ -93,7 +93,7 @@ test('a step that does not apply changes nothing', () => {
   expect(w.steps).toEqual([]);
 });
 
-test('a clock that is disturbed: timers go off by what it then shows, and the past stays past', () => {
+test('timers follow a changed clock, and past times stay in the past', () => {
   const w = new World(TINY, { ...CONFIG, nodes: 3, clocks: [{ offsetUs: 500, ppm: 0 }] });
   expect([w.nowUs(0), w.nowUs(1)]).toEqual([500, 0]);
   w.hosts[0]?.setTimer('late', 1000);
@@ -107,7 +107,7 @@ test('a clock that is disturbed: timers go off by what it then shows, and the pa
   expect(w.clockErrorUs(0)).toBe(400);
 });
 
-test('a brand-new node boots with all others in sight, and incarnations follow the wall clock', () => {
+test('a new node boots knowing all others, and incarnations follow the wall clock', () => {
   const w = new World(TINY, { ...CONFIG, nodes: 2, wallMs: 5000 });
   expect(w.add()).toBe(true);
   expect(w.hosts.map(({ incarnation, members }) => [incarnation, members])).toEqual([

@@ -1,7 +1,7 @@
 /**
- * Machines, the messages between them, and what their clients saw. The world decides nothing: a seeded driver or a list
- * of steps says which step comes next. Every step is one input to one machine, is recorded on request, and is followed
- * by the invariants. Equal steps give equal worlds.
+ * A simulated cluster: its state machines, the messages between them and the client history. The world makes no
+ * choices; a seeded driver or a step list selects each step. Every step is one input to one state machine, may be
+ * recorded, and is followed by the invariant check. Equal steps produce equal worlds.
  */
 import type { Command, NodeId, NodeRef, Op, Outcome, Result } from '../../base/operation.ts';
 import { MAX_NODES } from '../../base/node-name.ts';
@@ -27,15 +27,15 @@ import {
 import { ELEMENT_BYTES, type WorldConfig } from './world-config.ts';
 
 export interface WorldOptions {
-  /** Steps between checks of the invariants; 0: no checks, and no ghosts either. Default 1. */
+  /** The number of steps between invariant checks. 0 disables the checks and the ghost state. The default is 1. */
   readonly checkEvery?: number;
-  /** True: every check looks at everything, not only at what the steps concerned. Slow, with the same result. */
+  /** Whether to check the whole state every time instead of only what changed. It is slower and has the same result. */
   readonly looksAtAll?: boolean;
-  /** False: the ledger keeps no history. Default true. */
+  /** Whether the ledger records a history. The default is true. */
   readonly history?: boolean;
-  /** True: keep the list of steps. */
+  /** Whether to record the list of steps. */
   readonly record?: boolean;
-  /** Gets everything that happens, for a trace. */
+  /** Receives all events, for tracing. */
   readonly witness?: Witness;
 }
 
@@ -46,23 +46,23 @@ export class World implements Surroundings {
   readonly inFlight = new Map<number, Envelope>();
   readonly ledger: Ledger;
   readonly steps: Step[] = [];
-  /** The words of all admin commands so far. */
+  /** The arguments of all admin commands so far. */
   readonly ordered: (readonly string[])[] = [];
-  /** Incarnations that ended by a crash and lost their memory. */
+  /** The incarnations that crashed and lost their memory. */
   readonly crashed: NodeRef[] = [];
-  /** States of the nodes that are up. */
+  /** The states of the running nodes. */
   states: readonly unknown[] = [];
   watcher: Watcher = NOBODY;
   failure: Failure | undefined;
-  /** True time, µs. */
+  /** The true time, in µs. */
   atUs = 0;
-  /** Number of the step under way, or of the last one. */
+  /** The id of the current or most recent step. */
   stepId = 0;
-  /** A hash of all steps and answers so far. */
+  /** A hash of all steps and responses so far. */
   readonly fingerprint = new Fingerprint();
   readonly witness: Witness | undefined;
   readonly #clocks: NodeClocks;
-  /** Absent: the invariants are not checked. */
+  /** The invariant monitor, unless invariants are disabled. */
   readonly #watch: InvariantWatch | undefined;
   readonly #looksAtAll: boolean;
   readonly #record: boolean;
@@ -95,24 +95,24 @@ export class World implements Surroundings {
     return this.#watch === undefined && this.witness === undefined;
   }
 
-  /** What the clock of a node shows, µs. */
+  /** Returns a node's local time in µs. */
   nowUs(node: NodeId): number {
     return this.#clocks.nowUs(node);
   }
 
-  /** First true time at which the clock of a node shows `us`, if it keeps its present rate. */
+  /** Returns the first true time at which a node's clock reads `us`, assuming that its rate stays the same. */
   trueUs(node: NodeId, us: number): number {
     return this.#clocks.trueUs(node, us);
   }
 
-  /** How far a clock is ahead of one that was equal at the beginning and ran true, in µs. */
+  /** Returns how far a clock has drifted ahead since the start, in µs. */
   clockErrorUs(node: NodeId): number {
     return this.#clocks.errorUs(node);
   }
 
-  // The possible steps. Each returns false if it does not apply now; then nothing has happened.
+  // The following methods are the steps. Each returns false and has no effect if it is not enabled.
 
-  /** A client sends a request; its id is the number of the step. */
+  /** Sends a client request, whose id is that of the step. */
   request(node: NodeId, client: number, op: Op, withinUs: number): boolean {
     const host = this.hosts[node];
     const wire = this.#wireOf(op.key);
@@ -126,7 +126,7 @@ export class World implements Surroundings {
     return true;
   }
 
-  /** The client of a request leaves. */
+  /** Disconnects the client of a request. */
   gone(request: number): boolean {
     const open = this.ledger.open.get(request);
     const host = open && this.hosts[open.node];
@@ -138,7 +138,7 @@ export class World implements Surroundings {
     return true;
   }
 
-  /** A message arrives; `keep`: a copy stays under way. */
+  /** Delivers a message. With `keep`, a duplicate stays in flight. */
   deliver(envelope: Envelope, keep: boolean): boolean {
     const host = this.hosts[envelope.to];
     if (this.underWay(envelope) !== envelope || !host?.up) return false;
@@ -151,7 +151,7 @@ export class World implements Surroundings {
     return true;
   }
 
-  /** A message is lost. */
+  /** Drops a message. */
   drop(envelope: Envelope): boolean {
     if (!this.inFlight.delete(keyOfName(envelope))) return false;
     if (this.#record) this.#note({ do: 'drop', ...nameOf(envelope) });
@@ -160,7 +160,7 @@ export class World implements Surroundings {
     return true;
   }
 
-  /** An armed timer goes off, whether it is due or not: clocks may run fast. */
+  /** Fires an armed timer even if it is not due yet, because clocks may run fast. */
   fire(armed: Armed): boolean {
     const host = this.hosts[armed.node] as Host;
     if (host.timers.get(armed.timer) !== armed) return false;
@@ -172,7 +172,7 @@ export class World implements Surroundings {
     return true;
   }
 
-  /** The fsync under way returns. */
+  /** Completes the fsync in progress. */
   durable(node: NodeId): boolean {
     const host = this.hosts[node];
     if (!host?.up || host.disk.syncingLsn === host.disk.durableLsn) return false;
@@ -186,8 +186,8 @@ export class World implements Surroundings {
   }
 
   /**
-   * The process dies. Its clients see their connections end.
-   * @param synced the group that was being written had reached the disk
+   * Crashes a process and closes its client connections.
+   * @param synced Whether the group in progress reached the disk first.
    */
   crash(node: NodeId, synced = false): boolean {
     const host = this.hosts[node];
@@ -206,7 +206,7 @@ export class World implements Surroundings {
     return true;
   }
 
-  /** The node boots again as a later incarnation, with what was on disk; `empty`: with a new disk. */
+  /** Restarts a node as a later incarnation with its durable log, or with a new disk if `empty` is set. */
   restart(node: NodeId, empty = false): boolean {
     const host = this.hosts[node];
     if (!host || host.up) return false;
@@ -218,7 +218,7 @@ export class World implements Surroundings {
     return true;
   }
 
-  /** A command of an administrator, in the protocol's words. */
+  /** Sends an admin command, in the protocol's syntax. */
   admin(node: NodeId, words: readonly string[]): boolean {
     const host = this.hosts[node];
     const command: unknown = this.protocol.admin?.(words);
@@ -230,7 +230,7 @@ export class World implements Surroundings {
     return true;
   }
 
-  /** A new node boots, with the next id and an empty disk. It knows all others; they do not know it. */
+  /** Boots a new node with the next id and an empty disk. It knows all other nodes, but they do not know it. */
   add(): boolean {
     if (this.hosts.length >= MAX_NODES) return false;
     if (this.#record) this.#note({ do: 'add', node: this.hosts.length });
@@ -243,7 +243,7 @@ export class World implements Surroundings {
     return true;
   }
 
-  /** Changes the clock of a node: see `ClockChange`. Its timers follow the changed clock. */
+  /** Applies a `ClockChange` to a node's clock and reschedules its timers. */
   clock(node: NodeId, change: ClockChange, by: number): boolean {
     const host = this.hosts[node];
     if (host === undefined) return false;
@@ -255,12 +255,12 @@ export class World implements Surroundings {
     return true;
   }
 
-  /** The message with this name; undefined: it is not under way. */
+  /** Returns the in-flight message with this name, if there is one. */
   underWay(name: MessageName): Envelope | undefined {
     return this.inFlight.get(keyOfName(name));
   }
 
-  // Called by hosts.
+  // The following methods are called by hosts.
 
   envelope(from: Host, to: NodeId, nth: number, message: unknown): Envelope {
     const incarnation = this.hosts[to]?.incarnation || FIRST_INCARNATION;
@@ -282,7 +282,7 @@ export class World implements Surroundings {
       this.#complete(id, outcomeOf(op, result, wire));
       if (this.#watch !== undefined) this.#answered.add(id);
     } else if (this.#answered.has(id))
-      this.#fail('answer', 'one answer', `request ${id} was answered twice`);
+      this.#fail('answer', 'one answer', `request ${id} received two responses`);
     else this.watcher.ordered(id, result);
   }
 
@@ -292,7 +292,7 @@ export class World implements Surroundings {
     this.#watch?.event(node, event);
   }
 
-  /** Runs all invariants now; keeps and returns the first failure. */
+  /** Checks all invariants now, and returns the first failure of the run. */
   check(): Failure | undefined {
     const found = this.failure === undefined ? this.#watch?.all() : undefined;
     return found === undefined ? this.failure : this.#fail('invariant', found.name, found.message);
@@ -334,7 +334,7 @@ export class World implements Surroundings {
     this.#check(host.state);
   }
 
-  /** Planted bug M34, of the host: a step gets the time of the step before. */
+  /** Implements the host bug M34, in which a step receives the time of the previous step. */
   #stepUs(host: Host): number {
     const nowUs = this.nowUs(host.id);
     if (!this.#bugs.has('cached-clock')) return nowUs;
@@ -383,7 +383,7 @@ export class World implements Surroundings {
     return this.config.wire ?? this.#wires[key];
   }
 
-  /** A first boot ends when its record is on disk; before that nothing leaves the node. */
+  /** A first boot completes when its record is durable, and the node sends nothing before then. */
   #endFirstBoot(host: Host): void {
     host.disk.finishSync();
     const durable = { kind: 'durable', lsn: host.disk.durableLsn } as const;
@@ -392,7 +392,7 @@ export class World implements Surroundings {
     this.witness?.stepped(host.id, host.state);
   }
 
-  /** The whole log and the new incarnation are on disk before the next life begins. */
+  /** The whole log is synced before the next incarnation starts. */
   #rebirth(host: Host): void {
     host.disk.syncAll();
     host.release();
@@ -416,14 +416,14 @@ export class World implements Surroundings {
   }
 }
 
-/** Incarnation of a first boot, known before it, so that machines can write to others not booted yet. */
+/** The incarnation of a first boot. It is known in advance, so nodes can send to others that have not booted yet. */
 const FIRST_INCARNATION = 1;
 
 function ids(count: number): NodeId[] {
   return Array.from({ length: count }, (_, id) => id);
 }
 
-/** Tells the watch which key a finished step was about. */
+/** Tells the invariant monitor which key a step touched. */
 function concern(watch: InvariantWatch, input: Input<unknown, unknown>): void {
   if (input.kind === 'admin') watch.concernsAll();
   const about =
@@ -434,7 +434,7 @@ function concern(watch: InvariantWatch, input: Input<unknown, unknown>): void {
 
 const NO_KEY = {};
 
-/** The name of a message as a number, for maps. */
+/** Packs a message name into a number for use as a map key. */
 function keyOfName(m: MessageName): number {
   return (m.cause * 64 + m.to) * SENDS_PER_STEP + m.nth;
 }

@@ -1,4 +1,4 @@
-/** Plans in virtual time: equal ones give equal runs, wherever they run, and planted bugs show. */
+/** Plans in virtual time must be deterministic wherever they run, and must expose injected bugs. */
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
@@ -26,8 +26,8 @@ async function run(seed: number, request: PlanRequest = REQUEST, options: Simula
   return simulatePlan(makePlan(request, seed, context), options);
 }
 
-describe('equal plans give equal runs', () => {
-  test('to the last byte of the trace; another seed gives another', async () => {
+describe('determinism', () => {
+  test('equal plans produce identical traces, and another seed produces a different one', async () => {
     const traced = async (seed: number) => {
       const lines: string[] = [];
       const trace = (event: TraceEvent): void => void lines.push(JSON.stringify(event));
@@ -41,7 +41,7 @@ describe('equal plans give equal runs', () => {
     expect(other.traceHash).not.toBe(first.traceHash);
   });
 
-  test('watched or not: traces, invariants and recorded steps change nothing', async () => {
+  test('tracing, invariants and step recording do not affect the run', async () => {
     const plain = await run(5, REQUEST, { invariants: 0, check: false });
     const watched = await run(5, REQUEST, { invariants: 1, record: true, trace: () => {} });
     expect(watched.traceHash).toBe(plain.traceHash);
@@ -50,32 +50,36 @@ describe('equal plans give equal runs', () => {
     expect(watched.steps.length).toBeGreaterThan(1000);
   });
 
-  test('in worker threads, and under other flags of Node', { timeout: 120_000 }, async () => {
-    const never = new AbortController().signal;
-    const { seeds } = await simulatedBatch([5, 6, 7], {
-      request: REQUEST,
-      allowMissingFaults: true,
-      interrupt: never,
-      abort: never,
-    });
-    expect(seeds.map(({ seed }) => seed)).toEqual([5, 6, 7]);
-    for (const { seed, traceHash } of seeds) expect((await run(seed)).traceHash).toBe(traceHash);
-    const dev = fileURLToPath(new URL('../../../bin/dev.js', import.meta.url));
-    const flags =
-      '--runtime sim --nodes 3 --ops 300 --nemesis swarm --time-limit 5 --seed 5 --json';
-    const stdout = execFileSync(
-      process.execPath,
-      [
-        ...['--no-opt', '--random-seed=99', '--stack-size=900', dev, 'fuzz'],
-        ...[...flags.split(' '), '--store', store, '--unknown-ok'],
-      ],
-      { stdio: 'pipe' },
-    );
-    expect(JSON.parse(String(stdout))).toMatchObject({ seed: 5, traceHash: seeds[0]?.traceHash });
-  });
+  test(
+    'worker threads and other Node.js flags produce the same run',
+    { timeout: 120_000 },
+    async () => {
+      const never = new AbortController().signal;
+      const { seeds } = await simulatedBatch([5, 6, 7], {
+        request: REQUEST,
+        allowMissingFaults: true,
+        interrupt: never,
+        abort: never,
+      });
+      expect(seeds.map(({ seed }) => seed)).toEqual([5, 6, 7]);
+      for (const { seed, traceHash } of seeds) expect((await run(seed)).traceHash).toBe(traceHash);
+      const dev = fileURLToPath(new URL('../../../bin/dev.js', import.meta.url));
+      const flags =
+        '--runtime sim --nodes 3 --ops 300 --nemesis swarm --time-limit 5 --seed 5 --json';
+      const stdout = execFileSync(
+        process.execPath,
+        [
+          ...['--no-opt', '--random-seed=99', '--stack-size=900', dev, 'fuzz'],
+          ...[...flags.split(' '), '--store', store, '--unknown-ok'],
+        ],
+        { stdio: 'pipe' },
+      );
+      expect(JSON.parse(String(stdout))).toMatchObject({ seed: 5, traceHash: seeds[0]?.traceHash });
+    },
+  );
 });
 
-test('recorded steps, taken again, give the same world', async () => {
+test('replaying the recorded steps reproduces the world', async () => {
   const { world, steps, figures } = await run(8, REQUEST, { record: true });
   const protocol = loadProtocol('hermes');
   const again = protocol && replay(protocol, world, steps, { checkEvery: 0 });
@@ -83,8 +87,8 @@ test('recorded steps, taken again, give the same world', async () => {
   expect(again?.world.stepId).toBe(figures.steps);
 });
 
-describe('a livelock', () => {
-  test('of duplicated messages is unknown, with the messages as evidence', async () => {
+describe('livelock detection', () => {
+  test('reports a storm of duplicated messages as unknown, with the messages as evidence', async () => {
     // The injected bug makes n4 discard acknowledged entries, so it rejects every retransmission.
     const { verdict, figures } = await run(
       1006,
@@ -111,12 +115,15 @@ describe('a livelock', () => {
     expect(figures.steps).toBeLessThan(2_000_000);
   }, 120_000);
 
-  test.each(['chunkKeys=0', 'virtualIds=0'])('or a crash is not caused by %s', async (option) => {
-    const nemesis = ['kill:one', 'messages:repeat'];
-    const { verdict, driven } = await run(1, { ...REQUEST, options: [option], nemesis });
-    expect(driven.faults.some(({ fault, bitten }) => fault.kind === 'kill' && bitten)).toBe(true);
-    expect(verdict).toMatchObject({ valid: true });
-  });
+  test.each(['chunkKeys=0', 'virtualIds=0'])(
+    '%s causes neither a livelock nor a crash',
+    async (option) => {
+      const nemesis = ['kill:one', 'messages:repeat'];
+      const { verdict, driven } = await run(1, { ...REQUEST, options: [option], nemesis });
+      expect(driven.faults.some(({ fault, bitten }) => fault.kind === 'kill' && bitten)).toBe(true);
+      expect(verdict).toMatchObject({ valid: true });
+    },
+  );
 });
 
 test('an abort stops the simulation without waiting for virtual time', async () => {
@@ -129,7 +136,7 @@ test('an abort stops the simulation without waiting for virtual time', async () 
   await expect(run(1, REQUEST, { signal: controller.signal, trace })).rejects.toBe(reason);
 });
 
-test('a calm run does everything and loses nothing', async () => {
+test('a run without faults completes every operation', async () => {
   const { verdict, driven, history } = await run(1, { ...REQUEST, nemesis: ['none'] });
   expect(verdict).toMatchObject({ valid: true });
   expect(driven).toMatchObject({ notRecovered: [], notServed: [], crashes: [] });
@@ -141,7 +148,7 @@ test.each([
   { bug: 'read-while-invalid', type: 'invariant', by: {} },
   { bug: 'read-while-invalid', type: 'nonlinearizable', by: { invariants: 0 } },
   { bug: 'waits-for-the-removed', type: 'stuck', by: { invariants: 0 } },
-])('$bug shows: $type', { timeout: 60_000 }, async ({ bug, type, by }) => {
+])('detects $bug as $type', { timeout: 60_000 }, async ({ bug, type, by }) => {
   const found: string[] = [];
   for (let seed = 1; seed <= 40 && !found.includes(type); seed++) {
     const request = { ...REQUEST, bugs: [bug], nemesis: ['member', 'messages'] };

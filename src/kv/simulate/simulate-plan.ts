@@ -1,6 +1,6 @@
 /**
- * Runs a plan in virtual time, in this thread and in memory, with the clients, faults, recorder and checkers of real
- * runs. Equal plans give equal results, to the last byte of their traces.
+ * Runs a plan in virtual time, in memory and in this thread, with the same clients, faults, recorder and checkers as a
+ * real run. Equal plans produce identical results and traces.
  */
 import type { TraceEvent } from '../../base/trace-event.ts';
 import { checkHistory, joinVerdicts } from '../../checkers/check.ts';
@@ -23,15 +23,15 @@ import { simulatedSystem } from './simulated-system.ts';
 import { loadWorkload } from '../../harness/plan/user-modules.ts';
 
 export interface SimulateOptions {
-  /** Absent: the one that the plan names is loaded. */
+  /** The workload. By default, the one that the plan names is loaded. */
   readonly workload?: Workload;
-  /** The machines' invariants are checked after every this many steps; 0: never. Default 1. */
+  /** The number of steps between invariant checks, or 0 to disable them. The default is 1. */
   readonly invariants?: number;
-  /** Gets what replicas and clients do; absent: no time is spent on it. */
+  /** Receives the trace events of replicas and clients. Without it, no trace is built. */
   readonly trace?: (event: TraceEvent) => void;
-  /** True: `steps` holds every choice that was made. */
+  /** Whether to record every choice in `steps`. */
   readonly record?: boolean;
-  /** False: the history is not judged. */
+  /** Whether to check the history. The default is true. */
   readonly check?: boolean;
   readonly limits?: Limits;
   readonly allowMissingFaults?: boolean;
@@ -46,31 +46,31 @@ export interface Simulated {
   readonly driven: Driven;
   readonly history: History;
   readonly verdict: Verdict;
-  /** The invariant that broke, or the machine that threw, and at which step. */
+  /** The invariant violation or exception, and the step in which it occurred. */
   readonly failure: Failure | undefined;
-  /** Equal for equal plans, on every machine, with and without a trace. */
+  /** A hash that is equal for equal plans on every platform, with or without tracing. */
   readonly traceHash: string;
   readonly figures: SimulatedFigures;
-  /** The simulated world and, with `record`, its steps: `replay` takes them again. */
+  /** The configuration of the simulated world. With `record`, `steps` holds the steps that `replay` can repeat. */
   readonly world: WorldConfig;
   readonly steps: readonly Step[];
 }
 
 export interface SimulatedFigures {
-  /** Messages handed to machines. */
+  /** The number of messages delivered. */
   readonly messages: number;
-  /** Inputs given to machines, and other steps of the world. */
+  /** The number of steps, which are state machine inputs and other events of the world. */
   readonly steps: number;
-  /** Operations that clients invoked. */
+  /** The number of operations that clients invoked. */
   readonly operations: number;
-  /** Virtual time from the first operation to the last look. */
+  /** The virtual time from the first operation to the last final read. */
   readonly simulatedNs: number;
 }
 
-/** Steps that a check may take: enough for histories of thousands of operations. */
+/** The step limit for the history check, which suffices for thousands of operations. */
 const LIMITS: Limits = { steps: 5_000_000 };
 
-/** Throws a `UserError` for a plan that is not of a simulated run. */
+/** Throws a `UserError` if the plan is not for a simulated run. */
 export async function simulatePlan(plan: Plan, options: SimulateOptions = {}): Promise<Simulated> {
   const { module, name } = plan.workload;
   const workload = options.workload ?? (await loadWorkload(module ?? name)).value;

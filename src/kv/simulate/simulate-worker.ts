@@ -1,4 +1,4 @@
-/** Entry of a worker that simulates seeds with `simulatePlan` and answers each with its result. */
+/** The entry point of a worker that simulates seeds with `simulatePlan` and posts each result. */
 import { parentPort, workerData } from 'node:worker_threads';
 import { UserError } from '../../base/user-error.ts';
 import { makePlan } from '../../harness/plan/make-plan.ts';
@@ -7,7 +7,7 @@ import { simulatePlan } from './simulate-plan.ts';
 import { seedOf, type SimulatedSeed } from './simulated-seed.ts';
 import { prepareTest } from '../../harness/plan/test-setup.ts';
 
-/** What all seeds of a batch have in common. */
+/** The parameters that all seeds of a batch share. */
 export interface SimulateJob {
   readonly request: PlanRequest;
   /** Regular expressions that no line of the nodes' logs may match. */
@@ -27,13 +27,13 @@ async function simulate(seed: number): Promise<void> {
   parentPort?.postMessage(await answerTo(seed));
 }
 
-/** Any error but a `UserError` ends the worker. */
+/** Any error other than a `UserError` terminates the worker. */
 async function answerTo(seed: number): Promise<SimulateAnswer> {
   try {
     const { context } = await preparing;
     const plan = makePlan(request, seed, context);
     const { workload } = context;
-    // A fault without an effect in one seed may have one in another: the whole batch is judged for that.
+    // A fault that has no effect in one seed may have one in another, so this is checked for the whole batch.
     const simulated = await simulatePlan(plan, {
       workload,
       logPatterns,

@@ -1,4 +1,4 @@
-/** Batches of simulated seeds: all of them on all cores, the lowest that is not valid, an end on request. */
+/** Tests batches of simulated seeds: parallel execution, stopping at the lowest invalid seed, and interruption. */
 import { expect, test } from 'vitest';
 import type { PlanRequest } from '../../harness/plan/plan-request.ts';
 import { simulatedBatch, type SimulatedBatchOptions } from './simulated-batch.ts';
@@ -12,7 +12,7 @@ const REQUEST: PlanRequest = {
   timeLimitS: 3,
 };
 
-/** Threads load the sources, which takes a while on a busy machine. */
+/** Each thread loads the sources, which is slow on a busy machine. */
 const SLOW = { timeout: 120_000 };
 
 function seeds(from: number, to: number): number[] {
@@ -29,7 +29,7 @@ function options(more: Partial<SimulatedBatchOptions> = {}): SimulatedBatchOptio
   };
 }
 
-test('the correct protocol stands every kind of fault', { timeout: 240_000 }, async () => {
+test('the correct protocol tolerates every fault type', { timeout: 240_000 }, async () => {
   const every = ['swarm', 'all'].map((nemesis) => ({ ...REQUEST, nemesis: [nemesis] }));
   for (const [i, request] of [...every, { ...REQUEST, nodes: 5, workload: 'append' }].entries()) {
     const batch = await simulatedBatch(seeds(1 + 100 * i, 40 + 100 * i), options({ request }));
@@ -39,7 +39,7 @@ test('the correct protocol stands every kind of fault', { timeout: 240_000 }, as
     expect(batch.totals).toMatchObject({ seeds: 40, of: 40 });
     const kinds = new Set(batch.seeds.flatMap(({ bitten }) => Object.keys(bitten)));
     expect([...kinds].toSorted()).toEqual(EVERY_KIND);
-    // Right where faults took the memory of every full member; that must stay rare.
+    // Unknown is correct if faults destroyed the memory of every full member, but it must stay rare.
     expect(batch.totals.unknown).toBeLessThan(5);
   }
 });
@@ -57,7 +57,7 @@ const EVERY_KIND = [
   'pause',
 ];
 
-test('the first that is invalid ends it, whichever thread is quicker', SLOW, async () => {
+test('stops at the lowest invalid seed, whichever thread finishes first', SLOW, async () => {
   const request = { ...REQUEST, bugs: ['commit-before-all-acks'] };
   const alone = await simulatedBatch(seeds(1, 20), options({ request, workers: 1 }));
   const together = await simulatedBatch(seeds(1, 20), options({ request, workers: 3 }));
@@ -68,7 +68,7 @@ test('the first that is invalid ends it, whichever thread is quicker', SLOW, asy
   expect(together.seeds.at(-1)?.again).toMatch(/^hermes fuzz .*--runtime sim .*--seed \d+$/);
 });
 
-test('on request no further seed is begun, and what was found is kept', SLOW, async () => {
+test('starts no further seed after an interrupt, and keeps the results so far', SLOW, async () => {
   const interrupt = new AbortController();
   const batch = await simulatedBatch(
     seeds(1, 1000),
@@ -79,7 +79,7 @@ test('on request no further seed is begun, and what was found is kept', SLOW, as
   );
   expect(batch.interrupted).toBe(true);
   expect(batch.seeds.length).toBeGreaterThanOrEqual(3);
-  // Those that other workers had done while the first was slow count too.
+  // Seeds that other workers completed while the first one was slow also count.
   expect(batch.seeds.length).toBeLessThan(500);
   expect(batch.seeds[0]).toMatchObject({ seed: 1, valid: true });
 });
@@ -92,13 +92,13 @@ test('an interrupt abandons seeds that are still running', SLOW, async () => {
   expect(await batch).toMatchObject({ valid: 'unknown', interrupted: true, seeds: [] });
 });
 
-test('what a person can mend is told', SLOW, async () => {
+test('reports user errors from the workers', SLOW, async () => {
   const request = { ...REQUEST, bugs: ['no-such-bug'] };
   await expect(simulatedBatch([1, 2], options({ request }))).rejects.toThrow(/has no bug/);
 });
 
 test(
-  'a line of a log that may not be there ends it, and the line to paste has the pattern',
+  'stops at a forbidden log line, and includes the pattern in the command to reproduce it',
   SLOW,
   async () => {
     const batch = await simulatedBatch(seeds(1, 4), options({ logPatterns: ['has a lease'] }));

@@ -1,6 +1,6 @@
 /**
- * Runs many simulated seeds on all cores, up to the first that is invalid: the lowest such seed, whichever worker
- * finished first. A seed without a verdict does not end the batch.
+ * Runs many simulated seeds on all cores and stops at the lowest invalid one, regardless of which worker finishes
+ * first. A seed with an unknown verdict does not stop the batch.
  */
 import { availableParallelism } from 'node:os';
 import { extname } from 'node:path';
@@ -13,35 +13,35 @@ import type { SimulatedSeed } from './simulated-seed.ts';
 import { SimulatedSums, type SimulatedTotals } from './simulated-sums.ts';
 
 export interface SimulatedBatchOptions extends SimulateJob, Stops {
-  /** A kind of fault that had no effect in any seed does not make the verdict unknown. */
+  /** Whether the batch may be valid even if some fault type had no effect in any seed. */
   readonly allowMissingFaults: boolean;
-  /** Threads. Default: as many as the machine has cores. */
+  /** The number of threads. The default is the number of cores. */
   readonly workers?: number | undefined;
-  /** Called after each seed, in the order of the seeds. */
+  /** Called after each seed, in seed order. */
   readonly onSeed?: (sofar: SimulatedTotals) => void;
 }
 
 export interface SimulatedBatch {
-  /** The worst of all seeds. */
+  /** The worst verdict of all seeds. */
   readonly valid: Verdict['valid'];
   /**
-   * In the order of the seeds, up to the invalid one that ended the batch. Of very many seeds only the first thousand
-   * and those that are not valid are kept.
+   * The results in seed order, up to the invalid seed that stopped the batch. A large batch keeps only the first
+   * thousand and those that are not valid.
    */
   readonly seeds: readonly SimulatedSeed[];
   readonly totals: SimulatedTotals;
-  /** Faults that had an effect, by kind. */
+  /** The number of faults that took effect, by type. */
   readonly bitten: Readonly<Record<string, number>>;
-  /** Kinds of which no fault had an effect in any seed, though some were asked for. */
+  /** The requested fault types that took effect in no seed. */
   readonly toothless: readonly string[];
-  /** True: the batch was cut short on request. */
+  /** Whether the batch was interrupted. */
   readonly interrupted: boolean;
 }
 
-/** Seeds that a worker is given in advance, so that it never waits. */
+/** The number of seeds queued per worker, so that it is never idle. */
 const AHEAD = 2;
 
-/** `seeds` is a range, not empty. Throws a `UserError` for what a person can mend. */
+/** `seeds` must be a non-empty range. Throws a `UserError` for problems that the user can fix. */
 export async function simulatedBatch(
   seeds: readonly number[],
   options: SimulatedBatchOptions,
@@ -58,16 +58,16 @@ class Pool {
   readonly #seeds: readonly number[];
   readonly #o: SimulatedBatchOptions;
   readonly #workers: Worker[] = [];
-  /** Results that wait for those of earlier seeds, by place. */
+  /** The results that are waiting for those of earlier seeds, by index. */
   readonly #found = new Map<number, SimulatedSeed>();
   readonly #sums = new SimulatedSums();
   readonly #began = performance.now();
   readonly #end = Promise.withResolvers<void>();
   #next = 0;
-  /** Place of the first seed that ends the batch: none after it is begun or counted. */
+  /** The index of the first invalid seed. No later seed is started or counted. */
   #stopAt = Infinity;
   #open = 0;
-  /** Seeds whose results are in the sums. */
+  /** The number of seeds that have been added to the totals. */
   #taken = 0;
 
   constructor(seeds: readonly number[], options: SimulatedBatchOptions) {
@@ -126,7 +126,7 @@ class Pool {
     );
   }
 
-  /** Results come in any order, and are counted in the order of the seeds. */
+  /** Results arrive in any order but are counted in seed order. */
   #take(seed: SimulatedSeed): void {
     const place = seed.seed - (this.#seeds[0] as number);
     this.#found.set(place, seed);
@@ -151,8 +151,8 @@ class Pool {
   }
 
   /**
-   * The batch is over when no seed before its end is still running. An interrupt abandons the running seeds, which may
-   * take arbitrarily long, unless a later seed is already known to be invalid: that result must not be lost.
+   * The batch is complete when no seed before its end is still running. An interrupt abandons the running seeds, which
+   * may take arbitrarily long, unless a later seed is already known to be invalid: that result must not be lost.
    */
   #checkEnd(): void {
     const abandoned = this.#o.interrupt.aborted && this.#stopAt === Infinity;

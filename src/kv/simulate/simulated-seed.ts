@@ -5,11 +5,11 @@ import type { Results, RunOutcome } from '../../harness/runner/results.ts';
 import { verdictPart } from '../../checkers/analyze/verdict-document.ts';
 import { againLine, type PlanRequest, type RunManner } from '../../harness/plan/plan-request.ts';
 
-/** What is kept of a seed; the names are those of `results.json`. */
+/** The result of a seed. Its field names match those of `results.json`. */
 export interface SimulatedSeed extends RunOutcome, Pick<Results, 'bugs' | 'outcomes'> {
   readonly traceHash: string;
   readonly figures: SimulatedFigures;
-  /** Number of faults that had an effect, by kind; 0: faults of this kind were planned, and none had one. */
+  /** The number of faults that took effect, by type. 0 means that the type was planned but never took effect. */
   readonly bitten: Readonly<Record<string, number>>;
 }
 

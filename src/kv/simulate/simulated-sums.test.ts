@@ -19,7 +19,7 @@ function seedOf(seed: number, valid: SimulatedSeed['valid'] = true): SimulatedSe
   };
 }
 
-test('of very many seeds the sums are kept, the first, and those that are not valid', () => {
+test('keeps the totals, the first seeds and the non-valid seeds of a very large batch', () => {
   const sums = new SimulatedSums();
   expect(sums.valid).toBe('unknown');
   const count = 5 * KEPT_SEEDS;

@@ -1,6 +1,6 @@
 /**
- * Sums over many simulated seeds, and the few seeds that are kept: a hundred thousand seeds take no more memory than
- * a thousand.
+ * Accumulates totals over many simulated seeds and keeps only a few of them, so that a hundred thousand seeds need no
+ * more memory than a thousand.
  */
 import type { Verdict } from '../../checkers/verdict.ts';
 import type { SimulatedSeed } from './simulated-seed.ts';
@@ -8,7 +8,7 @@ import type { SimulatedSeed } from './simulated-seed.ts';
 const SUMMED = ['seeds', 'unknown', 'operations', 'messages', 'steps', 'simulatedNs'] as const;
 type Sums = Record<(typeof SUMMED)[number], number>;
 
-/** Sums over the seeds so far. */
+/** The totals over the seeds so far. */
 export interface SimulatedTotals extends Readonly<Sums> {
   readonly of: number;
   readonly wallMs: number;
@@ -22,18 +22,18 @@ export interface SummedBatch {
   readonly bitten: SimulatedSeed['bitten'];
 }
 
-/** Seeds to keep: this many from the first on, this many without a verdict, and every invalid one. */
+/** The number of initial seeds and of unknown seeds to keep. Every invalid seed is kept. */
 export const KEPT_SEEDS = 1000;
 
 export class SimulatedSums {
-  /** In the order in which they were taken. */
+  /** The retained seeds, in the order in which they were added. */
   readonly kept: SimulatedSeed[] = [];
-  /** Number of faults that had an effect, by kind; 0: faults of this kind were planned, and none had one. */
+  /** The number of faults that took effect, by type. 0 means that the type was planned but never took effect. */
   readonly bitten: Record<string, number> = {};
   readonly #totals = Object.fromEntries(SUMMED.map((name) => [name, 0])) as Sums;
   #invalid = false;
 
-  /** Seeds are taken in their order. */
+  /** Adds a seed. Seeds must be added in order. */
   take(seed: SimulatedSeed): void {
     const { figures, valid, bitten } = seed;
     const unknown = valid === 'unknown' ? 1 : 0;
@@ -41,7 +41,7 @@ export class SimulatedSums {
     this.#add({ ...figures, seeds: 1, unknown }, bitten);
   }
 
-  /** Adds another batch, whose seeds follow, as if they had been taken one by one. */
+  /** Adds a batch of subsequent seeds, as if they had been added one by one. */
   takeAll({ seeds, totals, bitten }: SummedBatch): void {
     const [first] = seeds;
     let { unknown } = this.#totals;
@@ -52,7 +52,7 @@ export class SimulatedSums {
     this.#add(totals, bitten);
   }
 
-  /** `place`: how many seeds came before it; `unknown`: how many had no verdict up to it. */
+  /** `index` is the number of earlier seeds, and `unknown` is the number of unknown verdicts up to this one. */
   #keep(seed: SimulatedSeed, place: number, unknown: number): void {
     if (seed.valid === false) this.#invalid = true;
     const doubtful = seed.valid === 'unknown' && unknown <= KEPT_SEEDS;
@@ -68,19 +68,19 @@ export class SimulatedSums {
     return { ...this.#totals };
   }
 
-  /** Kinds of which no fault had an effect in any seed, though some were asked for. */
+  /** The requested fault types that took effect in no seed. */
   get toothless(): readonly string[] {
     return Object.keys(this.bitten).filter((kind) => this.bitten[kind] === 0);
   }
 
-  /** The verdict on the whole. `asked`: each kind of fault must have had an effect somewhere. */
+  /** Returns the overall verdict. With `requireEffect`, every fault type must have taken effect in some seed. */
   judge(asked: boolean): { valid: Verdict['valid']; toothless: readonly string[] } {
     const { valid } = this;
     const toothless = asked ? this.toothless : [];
     return { valid: valid === true && toothless.length > 0 ? 'unknown' : valid, toothless };
   }
 
-  /** The worst of all seeds; unknown where there is none. */
+  /** The worst verdict of all seeds, or unknown if there are none. */
   get valid(): Verdict['valid'] {
     if (this.#invalid) return false;
     return this.#totals.seeds > 0 && this.#totals.unknown === 0 ? true : 'unknown';

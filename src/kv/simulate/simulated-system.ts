@@ -1,4 +1,4 @@
-/** The simulated cluster that a plan asks for. */
+/** Builds the simulated cluster that a plan describes. */
 import type { TraceEvent } from '../../base/trace-event.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { Workload } from '../../harness/clients/workload.ts';
@@ -8,19 +8,19 @@ import type { Plan } from '../../harness/plan/plan.ts';
 import { wireOf } from '../codec/wire-of.ts';
 
 export interface SimulatedSystemOptions {
-  /** The machines' invariants are checked after every this many steps; 0: never. Default 1. */
+  /** The number of steps between invariant checks, or 0 to disable them. The default is 1. */
   readonly invariants?: number | undefined;
   readonly trace?: ((event: TraceEvent) => void) | undefined;
-  /** True: keeps the steps of the world. */
+  /** Whether to record the world's steps. */
   readonly record?: boolean | undefined;
-  /** Called once, when the system is stopped. */
+  /** Called once when the system is stopped. */
   readonly onStop?: (() => Promise<void>) | undefined;
 }
 
-/** Steps that run before this thread turns to its other work: a few ms. */
+/** The number of steps between yields to the event loop, which takes a few milliseconds. */
 const STRETCH = 5_000;
 
-/** Returns when all nodes serve. Throws a `UserError` for a plan that is not of a simulated run. */
+/** Returns once all nodes are serving. Throws a `UserError` if the plan is not for a simulated run. */
 export function simulatedSystem(
   plan: Plan,
   workload: Pick<Workload, 'elementBytes' | 'numbered'>,
@@ -29,8 +29,8 @@ export function simulatedSystem(
   const protocol = loadProtocol(plan.protocol);
   if (protocol === undefined || plan.sim === undefined)
     throw new UserError(
-      `this plan is one of the runtime "${plan.runtime}", for the system ${plan.system}.`,
-      'The simulator runs our own replicas: --runtime sim.',
+      `Cannot simulate this plan: it is for ${plan.system} on the runtime "${plan.runtime}".`,
+      'The simulator runs only the built-in store, with --runtime sim.',
     );
   const system = new SimSystem({
     protocol,

@@ -17,7 +17,7 @@ import { FAULTS } from './replica-faults.ts';
 import { MEMBERS } from './replica-members.ts';
 import { replicaTarget } from './replica.ts';
 
-/** A server that says who it is, and notes what it is asked. */
+/** A fake server that reports its identity and records the commands that it receives. */
 class FakeReplica {
   who: string | undefined;
   readonly asked: string[] = [];
@@ -69,7 +69,7 @@ async function at(who: string | undefined): Promise<{ fake: FakeReplica; node: N
 const late = (): AbortSignal => AbortSignal.timeout(2000);
 const MINE = '{"cluster":"mine","name":"n2"}';
 
-test('whoever is asked first says who it is, once a connection', async () => {
+test("verifies the replica's identity once per connection, before any other command", async () => {
   const { fake, node } = await at(MINE);
   expect(await statusOf(node, late())).toEqual({ state: 'serving' });
   const client = await connectTo(node, late());
@@ -84,7 +84,7 @@ test.each([
   ['{"cluster":"mine","name":"n3"}', 'n3 of the same cluster'],
   ['not json', 'no replica of ours'],
   [undefined, 'no replica of ours'],
-])('%s is a stranger: it is asked nothing else', async (who, found) => {
+])('sends no further command to %s', async (who, found) => {
   const { fake, node } = await at(who);
   const asked = [
     statusOf(node, late()),
@@ -103,7 +103,7 @@ test.each([
   await expect(connectTo(node, late())).rejects.toThrow(WrongNode);
 });
 
-test('over a socket what was asked of a stranger goes unanswered', async () => {
+test('discards the responses of a wrong replica on a unix socket', async () => {
   const { fake, node } = await at('{"cluster":"theirs","name":"n2"}');
   const { port } = node;
   const folder = await mkdtemp(join(tmpdir(), 'hermes-stranger-'));
@@ -120,7 +120,7 @@ test('over a socket what was asked of a stranger goes unanswered', async () => {
   await rm(folder, { recursive: true });
 });
 
-test('one that says nothing is waited for no longer than asked', async () => {
+test('times out on a server that does not respond', async () => {
   const server = createServer(() => {});
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as AddressInfo;
@@ -129,7 +129,7 @@ test('one that says nothing is waited for no longer than asked', async () => {
   server.close();
 });
 
-test('a session at a stranger is not connected, tells of it, and is up once the node is back', async () => {
+test('a session at a wrong replica reports it, stays disconnected, and connects once the node is back', async () => {
   const { fake, node } = await at('{"cluster":"theirs","name":"n2"}');
   const told: SystemEvent[] = [];
   const target = replicaTarget({ protocol: 'hermes' });

@@ -1,6 +1,6 @@
 /**
- * What a replica says to `HERMES …`, over a connection of its own. Every connection to an address first
- * asks who is there: it may by now belong to a replica of another cluster.
+ * Sends `HERMES …` commands to a replica over a dedicated connection. Every connection first verifies the replica's
+ * identity, because the address may now belong to a replica of another cluster.
  */
 import { utf8Text } from '../../base/encodings.ts';
 import type { NetConnectOpts } from 'node:net';
@@ -13,17 +13,17 @@ import { RespClient } from '../../harness/target/resp-client.ts';
 import { Refused } from '../../harness/target/refused.ts';
 
 /**
- * A connection to this node of this cluster and no other. Rejects with `WrongNode` if somebody else
- * answers there, with another error if nobody does before `signal` aborts.
+ * Connects to exactly this node of this cluster. Rejects with `WrongNode` if another server responds, and with another
+ * error if none does before `signal` aborts.
  */
 export async function connectTo(node: NodeInfo, signal: AbortSignal): Promise<RespClient> {
   const client = await RespClient.open(addressOf(node), signal);
   return closeOnFailure(client, signal, async () => {
-    if (signal.aborted) throw new Error('nobody answered in time');
+    if (signal.aborted) throw new Error('timed out waiting for a response');
     if (node.cluster === undefined) return client;
     const known = verify(client, node);
-    // A socket lies in the folder of its cluster, where only a reset puts another one: what is asked
-    // meanwhile goes unanswered then, and a replica that stands still can be asked.
+    // A unix socket is inside its cluster's directory, so only a reset can replace it. It is therefore verified in the
+    // background, which lets commands be sent to a paused replica; on a mismatch they get no response.
     if (node.socket === undefined) await known;
     else known.catch(() => {});
     return client;
@@ -34,7 +34,8 @@ function verify(client: RespClient, node: NodeInfo): Promise<unknown> {
   return client.request(['HERMES', 'WHO'], (reply) => {
     const found = reply.type === 'bulk' ? whoOf(utf8Text(reply.value)) : undefined;
     if (found?.cluster === node.cluster && found?.name === node.name) return undefined;
-    const there = found === undefined ? 'no replica of ours' : strangerOf(found, node);
+    const there =
+      found === undefined ? 'a server that is not a hermes replica' : strangerOf(found, node);
     return new WrongNode(node.name, there);
   });
 }
@@ -57,12 +58,15 @@ function strangerOf({ cluster, name }: Who, node: NodeInfo): string {
   return cluster === node.cluster ? `${String(name)} of the same cluster` : 'another cluster';
 }
 
-/** Where clients of this machine reach a node. */
+/** Returns the address at which local clients reach a node. */
 function addressOf(node: NodeInfo): NetConnectOpts {
   return node.socket === undefined ? { host: node.host, port: node.port } : { path: node.socket };
 }
 
-/** Its answer as text. Rejects with `Refused` on an error, with another when there is no answer. */
+/**
+ * Returns the reply as text. Rejects with `ReplicaError` on an error reply, and with another error if there is no
+ * reply.
+ */
 export async function command(
   node: NodeInfo,
   words: readonly string[],
@@ -74,7 +78,7 @@ export async function command(
   return textOf(reply);
 }
 
-/** Its answer parsed as JSON. */
+/** Returns the reply parsed as JSON. */
 export async function ask(
   node: NodeInfo,
   words: readonly string[],
@@ -83,7 +87,7 @@ export async function ask(
   return JSON.parse(await command(node, words, signal));
 }
 
-/** Rejects when the replica does not answer before `signal` aborts. */
+/** Rejects if the replica does not respond before `signal` aborts. */
 export async function statusOf(node: NodeInfo, signal: AbortSignal): Promise<NodeStatus> {
   return (await ask(node, ['HERMES', 'STATUS'], signal)) as NodeStatus;
 }
@@ -92,5 +96,5 @@ function textOf(reply: Reply): string {
   if (reply.type === 'bulk') return utf8Text(reply.value);
   if (reply.type === 'simple') return reply.text;
   if (reply.type === 'error') throw new Refused(reply.code, reply.message);
-  throw new Error(`a reply of type ${reply.type}`);
+  throw new Error(`Unexpected reply of type ${reply.type}`);
 }

@@ -1,11 +1,11 @@
-/** Faults inside a replica, through its fault points (`HERMES FAULT …`, see `kv/server/fault-points.ts`). */
+/** Injects faults inside a replica through its fault points (`HERMES FAULT …`, see `kv/server/fault-points.ts`). */
 import type { Fault } from '../../harness/nemesis/fault.ts';
 import { shapeOf } from '../../harness/nemesis/kinds.ts';
 import type { ClockEffect, DiskEffect } from '../../harness/nemesis/program-effects.ts';
 import type { NodeInfo, ProgramFaults } from '../../harness/target.ts';
 import { ask } from './replica-admin.ts';
 
-/** What the fault points measured, by their names. */
+/** The measurements that a fault point returned, by name. */
 type Said = Readonly<Record<string, number | undefined>>;
 
 export const FAULTS: ProgramFaults = {
@@ -18,10 +18,10 @@ async function say(node: NodeInfo, words: readonly string[], signal: AbortSignal
   return (await ask(node, ['HERMES', 'FAULT', ...words], signal)) as Said;
 }
 
-/** Throws on a kind or shape that replicas do not know. */
+/** Returns the command for a fault. Throws if replicas do not support its kind or shape. */
 function wordsOf({ kind, shape, params }: Fault): string[] {
   const effect = shapeOf({ kind, shape })?.inside?.(params);
-  if (effect === undefined) throw new Error(`a replica knows no fault ${kind}:${shape}`);
+  if (effect === undefined) throw new Error(`Replicas do not support the fault ${kind}:${shape}`);
   return 'clock' in effect ? clockWords(effect) : diskWords(effect);
 }
 

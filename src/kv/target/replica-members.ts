@@ -1,4 +1,4 @@
-/** Members of a cluster of our replicas: how they come, how they go, who leads them. */
+/** Membership changes and leader discovery for a cluster of built-in replicas. */
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import { mostNamed } from '../../harness/nemesis/standing.ts';
@@ -6,7 +6,7 @@ import type { MemberChanges, NodeInfo } from '../../harness/target.ts';
 import { command, statusOf } from './replica-admin.ts';
 import { Refused } from '../../harness/target/refused.ts';
 
-/** Between two looks at a node that comes or goes, in ms. */
+/** The interval at which a joining or leaving node is polled, in ms. */
 const LOOK_EVERY_MS = 20;
 const LOOK_WITHIN_MS = 400;
 const LEADER_WITHIN_MS = 300;
@@ -18,8 +18,8 @@ export const MEMBERS: MemberChanges = {
 };
 
 /**
- * Says the word and looks until it has come true. A replica that began it goes on by itself when the
- * connection is lost, since it writes down first what it wants; so the word is said again.
+ * Sends the command and polls until it has taken effect. A replica persists its intent first and continues after a lost
+ * connection, so the command can safely be repeated.
  */
 async function change(
   node: NodeInfo,
@@ -28,7 +28,7 @@ async function change(
   signal: AbortSignal,
 ): Promise<void> {
   let said = false;
-  let last = 'no answer';
+  let last = 'no response';
   while (!signal.aborted) {
     try {
       if (!said) await command(node, ['HERMES', word], signal);
@@ -36,7 +36,7 @@ async function change(
       const late = AbortSignal.any([signal, AbortSignal.timeout(LOOK_WITHIN_MS)]);
       const status = await statusOf(node, late);
       if (done(status)) return;
-      last = `it says "${status.state}"`;
+      last = `its state is "${status.state}"`;
     } catch (error) {
       if (error instanceof Refused) throw new Error(error.reason);
       if (!signal.aborted) last = (error as Error).message;
@@ -47,7 +47,7 @@ async function change(
   throw new Error(last);
 }
 
-/** The node that most of those who answer name; undefined: nobody names one. */
+/** Returns the leader that most responding nodes report, or undefined if none reports one. */
 export async function leaderOf(nodes: readonly NodeInfo[]): Promise<NodeName | undefined> {
   const named = await Promise.all(
     nodes.map(async (node) => {

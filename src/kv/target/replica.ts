@@ -1,4 +1,4 @@
-/** Our replica as a system under test: how it is started, when it serves, how clients talk to it. */
+/** The built-in replica as a target: how it is started, when it is ready and how clients connect to it. */
 import { randomBytes } from 'node:crypto';
 import { extname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -22,41 +22,41 @@ import { argsOf, resultOf } from '../resp/resp-command.ts';
 import { withSpec } from '../../harness/target/target-spec.ts';
 
 export interface ReplicaTargetOptions {
-  /** A name of `kv/protocols/protocols.ts`. */
+  /** The name of a protocol in `kv/protocols/protocols.ts`. */
   readonly protocol: string;
-  /** Way of use, by name; absent: the protocol's first. */
+  /** The name of the mode. The default is the protocol's first. */
   readonly mode?: string;
-  /** Planted bugs, by name. */
+  /** The names of the bugs to inject. */
   readonly bugs?: readonly string[];
-  /** Options of the protocol. */
+  /** The protocol options. */
   readonly options?: Readonly<Record<string, boolean | number>>;
-  /** Scale of all timers of the replicas. Default 1. */
+  /** The scale factor of all replica timers. The default is 1. */
   readonly timeScale?: number;
-  /** Keys and values on the wire. Default: keys as they are, no filler. */
+  /** The encoding of keys and values. By default, there is no key prefix and no padding. */
   readonly wire?: Wire;
-  /** Folder of the traces of all replicas, `n1.trace.jsonl`, …; absent: none is written. */
+  /** The directory for the replicas' traces (`n1.trace.jsonl`, …). Without it, tracing is disabled. */
   readonly traceDir?: string;
-  /** 1: changes of state, 2: every message go to the node's log. Default 0. */
+  /** The log level: 1 logs state changes, and 2 logs every message. The default is 0. */
   readonly verbose?: 0 | 1 | 2;
 }
 
-/** Behind the name of a node: the file of its trace. */
+/** The suffix that follows the node name in the file name of its trace. */
 export const NODE_TRACE = '.trace.jsonl';
 
 const PLAIN: Wire = { keyPrefix: '', elementBytes: 0, valueBytes: 0 };
 
-/** What the replicas of one cluster know each other by. */
+/** The cluster name and secret with which the replicas of one cluster authenticate each other. */
 export interface ReplicaIdentity {
   readonly cluster: string;
   readonly secret: string;
 }
 
-/** An identity that no other cluster has. */
+/** Generates a unique cluster identity. */
 export function newIdentity(): ReplicaIdentity {
   return { cluster: randomBytes(8).toString('hex'), secret: randomBytes(32).toString('hex') };
 }
 
-/** The target of one cluster; without `identity` of a new one. */
+/** Creates the target for a cluster, which is a new one unless `identity` is given. */
 export function replicaTarget(
   options: ReplicaTargetOptions,
   identity: ReplicaIdentity = newIdentity(),
@@ -70,14 +70,14 @@ export function replicaTarget(
     program: (node, start) => replicaProgram(node, start, options, identity),
     ready: async (node, signal) => {
       const { state } = await statusOf(node, signal);
-      if (state !== 'serving') throw new Error(`it says "${state}"`);
+      if (state !== 'serving') throw new Error(`its state is "${state}"`);
     },
     connect: (node, signal) => connect(node, wire, signal),
     status: statusOf,
     ...(protocol?.hasLeader === true && { leader: leaderOf }),
     ...(protocol?.members !== undefined && { members: MEMBERS }),
     faults: FAULTS,
-    // Where replicas need not hold the same there is nothing to compare.
+    // If replicas need not converge, there is nothing to compare.
     ...(protocol?.converges === true && {
       peek: (node, key, signal) => peek(node, key, wire, signal),
     }),
@@ -136,7 +136,7 @@ async function connect(node: NodeInfo, wire: Wire, signal: AbortSignal): Promise
   };
 }
 
-/** An operation that cannot be asked for was not carried out. */
+/** An operation that cannot be encoded definitely had no effect. */
 function commandFor(op: Op, wire: Wire): ReturnType<typeof commandOf> {
   try {
     return commandOf(op, wire);

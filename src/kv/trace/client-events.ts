@@ -3,7 +3,7 @@ import type { Value } from '../../base/operation.ts';
 import type { ClientEvent, NodeEvent } from '../../base/trace-event.ts';
 import type { History, HistoryEvent, NemesisEvent } from '../../history/event.ts';
 
-/** In the order of the history. The numbers of operations are negative, so that they differ from the nodes' own. */
+/** Returns the events in history order. Operation ids are negative so that they do not collide with the nodes' own. */
 export function clientEvents({
   events,
   nemesis,
@@ -29,7 +29,7 @@ function clientEvent(event: HistoryEvent, asked: { op: number; node: string }): 
     : { ...common, type: 'reply', outcome: event.type, text: toldText(event) };
 }
 
-/** `read`, `write 7`, `cas 3 to 4`. */
+/** Formats an invocation, for example `read`, `write 7` or `cas 3 to 4`. */
 function askedText(f: string, value: Value): string {
   if (f === 'cas' && Array.isArray(value)) return `cas ${text(value[0])} to ${text(value[1])}`;
   return value === null ? f : `${f} ${text(value)}`;

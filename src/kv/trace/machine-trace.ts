@@ -1,6 +1,6 @@
 /**
- * The trace of one replica, written by its host: every life, and every input with its effects. They are recorded both
- * for people (`Tracer`) and as bytes that a fresh machine has to reproduce (`TakeAgain`).
+ * The trace of one replica, as written by its host: every incarnation, and every input with its effects. They are
+ * recorded both as readable events (`Tracer`) and as bytes that a replay must reproduce (`TraceReplayer`).
  */
 import { Writer } from '../../base/bytes.ts';
 import { base64Text } from '../../base/encodings.ts';
@@ -12,14 +12,14 @@ import type { Protocol, RecordCodec } from '../protocols/protocol.ts';
 import { type AnyInput, EffectsWriter, inputsOf } from './step-codec.ts';
 import { Tracer } from './tracer.ts';
 
-/** How a life begins: with the records of its log, or with a state if the trace begins in mid-life. */
+/** The start of an incarnation: its log records, or its saved state if tracing begins later. */
 export interface Life {
   readonly config: Config;
   readonly incarnation: number;
   readonly nowUs: number;
   readonly lsn: number;
   readonly records?: readonly Uint8Array[];
-  /** True: in the same process as the life before. */
+  /** Whether it runs in the same process as the previous incarnation. */
   readonly reborn?: boolean;
   readonly state?: Uint8Array;
 }
@@ -27,12 +27,12 @@ export interface Life {
 export interface MachineTraceOptions {
   readonly protocol: Protocol;
   readonly node: NodeId;
-  /** True time, µs. */
+  /** Returns the true time in µs. */
   readonly trueUs: () => number;
   readonly emit: (event: TraceEvent) => void;
 }
 
-/** Gets all inputs and effects of the machine. */
+/** Records all inputs and effects of a state machine. */
 export class MachineTrace extends EffectsWriter {
   readonly #options: MachineTraceOptions;
   readonly #tracer: Tracer;
@@ -49,23 +49,23 @@ export class MachineTrace extends EffectsWriter {
     this.#tracer = new Tracer(protocol, nodeName(node), emit);
   }
 
-  /** Called when a life begins; its effects follow, then `end`. */
+  /** Called when an incarnation starts, before its effects and `end`. */
   begin(life: Life): void {
     const { protocol, node, emit } = this.#options;
     this.#at = this.#options.trueUs();
     this.#self = { id: node, inc: life.incarnation };
-    this.take(); // what a life left that ended within a step
+    this.take(); // Discard the effects of a previous incarnation that ended in the middle of a step.
     emit(bootRecord(protocol, this.#at, life));
   }
 
-  /** Called before the machine gets an input; its effects follow, then `end`. */
+  /** Called before the state machine receives an input. Its effects and `end` follow. */
   input(input: AnyInput, nowUs: number): void {
     const at = (this.#at = this.#options.trueUs());
     const w = new Writer(256);
     this.#inputs.encode(input, w);
     const bytes = base64Text(w.view());
     this.#options.emit({ type: 'input', at, node: nodeName(this.#self.id), nowUs, bytes });
-    // The send that belongs to it is found when the traces of all replicas are merged.
+    // The matching send is determined when the traces of all replicas are merged.
     if (input.kind === 'message') this.#tracer.receive(at, input.from.id, input.message, '');
     else if (input.kind === 'request') this.#tracer.request(at, input.id, input.command);
     else if (input.kind === 'timer') this.#tracer.timer(at, input.timer);

@@ -12,7 +12,7 @@ function receive(at: number, text?: string): TraceEvent {
   return { type: 'receive', at, node: 'n2', from: 'n1', id: '', ...said, ...(text && { text }) };
 }
 
-/** What came of the messages, in print. */
+/** Pairs the events and formats the resulting receives and drops. */
 function paired(events: readonly TraceEvent[]): string[] {
   const pairing = new Pairing();
   return events
@@ -22,29 +22,29 @@ function paired(events: readonly TraceEvent[]): string[] {
     );
 }
 
-test('a receipt belongs to the latest equal send that has not arrived', () => {
+test('pairs a receive with the latest equal send that has not arrived', () => {
   expect(paired([send(0, 'a'), receive(5), send(10, 'b'), receive(15)])).toEqual([
     'receive a',
     'receive b',
   ]);
-  // The first was lost: what arrives is what was sent again.
+  // The first message was lost, so the one that arrives is the retransmission.
   expect(paired([send(0, 'a'), send(100_000, 'b'), receive(100_200)])).toEqual(['receive b']);
 });
 
-test('one that is received twice was repeated', () => {
+test('treats a second receive as a duplicate of the same send', () => {
   expect(paired([send(0, 'a'), receive(5), receive(9)])).toEqual(['receive a', 'receive a']);
 });
 
-test('messages that differ do not change places', () => {
+test('never pairs different messages', () => {
   expect(paired([send(0, 'a', 'x'), send(1, 'b', 'y'), receive(5, 'y'), receive(6, 'x')])).toEqual([
     'receive b',
     'receive a',
   ]);
 });
 
-test('what others have passed and does not come is lost', () => {
+test('reports a message as lost if it was overtaken and never arrives', () => {
   const later = [send(10, 'b', 'y'), receive(20, 'y'), send(4_000_000, 'c', 'z')];
   expect(paired([send(0, 'a', 'x'), ...later])).toEqual(['receive b', 'drop a']);
-  // Nobody passed it: it may be under way.
+  // No later message has arrived, so it may still be in flight.
   expect(paired([send(0, 'a', 'x'), send(4_000_000, 'c', 'z')])).toEqual([]);
 });

@@ -1,12 +1,12 @@
 /**
- * Pairs receives with sends in traces of real replicas. Frames carry no numbers (the proxy has to be able to lose and
- * repeat them), so a receive belongs to the latest equal send. A message counts as lost if a later one on its link has
- * arrived, and it does not arrive within the time for which links hold messages back.
+ * Pairs receives with sends in the traces of real replicas. Frames carry no sequence numbers, because the proxy must be
+ * able to drop and duplicate them, so a receive is matched to the latest equal send. A message counts as lost if a
+ * later one on its link has arrived and it does not arrive within the maximum link delay.
  */
 import type { MessageEvent, TraceEvent } from '../../base/trace-event.ts';
 import { within } from '../../base/within.ts';
 
-/** Longest time for which a proxy holds back a frame, or a link its bytes, µs. */
+/** The maximum time in µs for which a proxy or a link delays a frame. */
 const HELD_US = 3_000_000;
 
 type Send = Extract<MessageEvent, { type: 'send' }>;
@@ -14,11 +14,11 @@ type Send = Extract<MessageEvent, { type: 'send' }>;
 interface Pending {
   readonly send: Send;
   arrived: boolean;
-  /** True: a message that was sent later has arrived. */
+  /** Whether a message that was sent later has arrived. */
   passed: boolean;
 }
 
-/** Takes events in the order of time, and returns them with the ids of receives filled in and with drops added. */
+/** Takes events in time order, and returns them with the ids of receives filled in and with drop events added. */
 export class Pairing {
   readonly #links = new Map<string, Pending[]>();
 
@@ -34,13 +34,13 @@ export class Pairing {
     const found = link[at];
     if (found === undefined) return [event];
     found.arrived = true;
-    // If one was passed, so were all before it.
+    // If a send was overtaken, all earlier ones were too.
     for (let i = at - 1; i >= 0 && link[i]?.passed === false; i--)
       (link[i] as Pending).passed = true;
     return [...this.#lost(link, event.at), { ...event, id: found.send.id }];
   }
 
-  /** The latest equal message that has not arrived; if all have, it was repeated: the latest equal one. */
+  /** Finds the latest equal send that has not arrived. If all have, this is a duplicate of the latest one. */
   #find(link: readonly Pending[], event: MessageEvent): number {
     const waiting = link.findLastIndex((p) => !p.arrived && isEqual(p.send, event));
     return waiting >= 0 ? waiting : link.findLastIndex((p) => isEqual(p.send, event));

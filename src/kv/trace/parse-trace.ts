@@ -1,7 +1,7 @@
 /** Reads the lines of trace files. */
 import type { TraceEvent } from '../../base/trace-event.ts';
 
-/** The event in a line. Undefined: the line is empty, incomplete (its writer was killed), or no event. */
+/** Parses one line. Returns undefined if it is empty, is not an event, or was truncated when its writer was killed. */
 export function parseTraceLine(line: string): TraceEvent | undefined {
   if (!line.startsWith('{') || !line.endsWith('}')) return undefined;
   try {

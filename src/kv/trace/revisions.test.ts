@@ -27,10 +27,14 @@ const SEEDS = 10;
 /** Each simulation is cut off at this multiple of its clients' backoff, which scales with the protocol's timers. */
 const DURATION = 40;
 
-test.each(PROTOCOL_NAMES)('%s behaves as its revision did', { timeout: 60_000 }, (name) => {
-  const protocol = loadProtocol(name) as Protocol;
-  expect(HASHES[name]?.slice(protocol.revision - 1)).toEqual([hashEffects(protocol)]);
-});
+test.each(PROTOCOL_NAMES)(
+  '%s behaves as recorded for its revision',
+  { timeout: 60_000 },
+  (name) => {
+    const protocol = loadProtocol(name) as Protocol;
+    expect(HASHES[name]?.slice(protocol.revision - 1)).toEqual([hashEffects(protocol)]);
+  },
+);
 
 /** Hashes the bytes that a trace would record for the effects of each step. */
 function hashEffects(protocol: Protocol): string {

@@ -12,7 +12,7 @@ import type { Protocol, RecordCodec } from '../protocols/protocol.ts';
 
 export type AnyInput = Input<unknown, unknown>;
 
-/** Inputs of the machine, by their kinds. */
+/** Builds the codec for a state machine's inputs. */
 export function inputsOf(protocol: Protocol): RecordCodec<AnyInput> {
   return recordsOf<AnyInput>({
     message: { from: struct({ id: UINT, inc: UINT }), message: messageOf(protocol) },
@@ -24,7 +24,7 @@ export function inputsOf(protocol: Protocol): RecordCodec<AnyInput> {
   });
 }
 
-/** Hosts number the requests of administrators from −1 downward. */
+/** Hosts number admin commands from −1 downward. */
 const NEGATIVE: Form<number> = { write: (w, id) => w.uint(-id), read: (r) => -r.uint() };
 
 const JSON_TEXT: Form<unknown> = {
@@ -56,7 +56,7 @@ const REBORN = 5;
 const SET_TIMER = 6;
 const CANCEL_TIMER = 7;
 
-/** Records the effects of a machine. Positions of the log continue from `lsn`. */
+/** Records the effects of a state machine. Log positions continue from `lsn`. */
 export class EffectsWriter implements Effects<unknown, unknown> {
   readonly quiet = true;
   readonly #protocol: Protocol;
@@ -70,7 +70,7 @@ export class EffectsWriter implements Effects<unknown, unknown> {
     this.#lsn = lsn;
   }
 
-  /** Everything since the last call, in order. Valid until the next effect. */
+  /** Returns the effects recorded since the last call. The bytes are valid until the next effect. */
   take(): Uint8Array {
     const bytes = this.#w.view();
     this.#w.reset();

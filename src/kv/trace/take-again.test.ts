@@ -17,7 +17,7 @@ const config: Config = {
   seed: 7,
 };
 
-/** A lone replica with a trace, as its host runs it; durable at once. */
+/** A single traced replica, driven as its host would drive it, whose log is durable immediately. */
 class TracedReplica implements Effects<unknown, unknown> {
   readonly events: TraceEvent[] = [];
   readonly quiet = false;
@@ -45,7 +45,7 @@ class TracedReplica implements Effects<unknown, unknown> {
     this.#settle();
   }
 
-  /** From here on, by its state. */
+  /** Restarts the trace from the current state. */
   resume(): void {
     const state = hermes.machine.save(this.#state);
     this.events.length = 0;
@@ -60,7 +60,7 @@ class TracedReplica implements Effects<unknown, unknown> {
     this.#settle();
   }
 
-  /** Lets so much time pass, timers and all. */
+  /** Advances time and fires the timers that become due. */
   pass(us: number): void {
     const until = this.#nowUs + us;
     for (;;) {
@@ -136,11 +136,11 @@ beforeAll(() => {
   replica.pass(1_000_000);
 });
 
-test('a fresh machine repeats what was recorded, byte for byte', () => {
+test('a replay reproduces the recorded effects exactly', () => {
   const { lives, steps, bytes, deviations } = again(replica.events);
   expect(deviations).toEqual([]);
   expect({ lives, enough: steps > 40 && bytes > 500 }).toEqual({ lives: 1, enough: true });
-  // And the trace is one that people read.
+  // The same trace also contains the readable events.
   expect(replica.events).toContainEqual(
     expect.objectContaining({ type: 'state', key: 'k0', to: 'V', value: 'v20' }),
   );
@@ -149,7 +149,7 @@ test('a fresh machine repeats what was recorded, byte for byte', () => {
   );
 });
 
-test('so it does from the middle of a life', () => {
+test('a replay can start in the middle of an incarnation', () => {
   const other = new TracedReplica();
   other.boot(1);
   other.pass(300_000);
@@ -162,7 +162,7 @@ test('so it does from the middle of a life', () => {
   expect(steps).toBeGreaterThan(3);
 });
 
-test('any step of which an answer was changed is caught, and where', () => {
+test('detects and locates any step whose output was modified', () => {
   const outputs = replica.events.flatMap((event, i) =>
     event.type === 'output' && event.bytes !== '' ? [i] : [],
   );
@@ -181,7 +181,7 @@ test('any step of which an answer was changed is caught, and where', () => {
   }
 });
 
-test('a missing input, a missing output, a life of another protocol are caught', () => {
+test('detects a missing input, a missing output and an unknown protocol', () => {
   const asked = replica.events.findIndex((event) => event.type === 'request' && event.op === 30);
   const input = replica.events.slice(0, asked).findLastIndex(({ type }) => type === 'input');
   const output = replica.events.findIndex(({ type }, i) => type === 'output' && i > asked);
@@ -194,7 +194,7 @@ test('a missing input, a missing output, a life of another protocol are caught',
   expect(again(foreign).deviations[0]?.what).toBe('there is no protocol "nobody"');
 });
 
-test('a read that was answered with something else is caught', () => {
+test('detects a read that returned a different value', () => {
   const written = replica.events.findIndex(
     (event) => event.type === 'input' && Buffer.from(event.bytes, 'base64').includes('v20'),
   );
@@ -203,6 +203,6 @@ test('a read that was answered with something else is caught', () => {
     const text = Buffer.from(event.bytes, 'base64').toString('latin1').replace('v20', 'v21');
     return { ...event, bytes: Buffer.from(text, 'latin1').toString('base64') };
   });
-  // A lone replica sends its writes to nobody: only the read shows what was written.
+  // A single replica sends its writes to no peer, so only the read reveals what was written.
   expect(again(other).deviations).toMatchObject([{ node: 'n1', incarnation: 1 }]);
 });

@@ -1,6 +1,6 @@
 /**
- * Repeats the recorded steps of real replicas: each input is given to a fresh machine of the same protocol, which must
- * produce the same bytes. This shows that simulator and explorer run the same machines as the replicas on sockets.
+ * Replays the recorded steps of real replicas. Each input is given to a fresh state machine of the same protocol, which
+ * must produce the same bytes. This shows that the simulator and the explorer run the same code as real replicas.
  */
 import { base64Bytes } from '../../base/encodings.ts';
 import { keep, sameBytes } from '../../base/memory.ts';
@@ -11,13 +11,13 @@ import type { Config, Timing } from '../protocols/machine.ts';
 import type { Protocol, RecordCodec } from '../protocols/protocol.ts';
 import { type AnyInput, EffectsWriter, inputsOf } from './step-codec.ts';
 
-/** A step that a fresh machine does not repeat. */
+/** A step that the replay does not reproduce. */
 export interface Deviation {
   readonly node: NodeName;
   readonly incarnation: number;
-  /** Number of the input in that life, from 1; 0: its boot. */
+  /** The one-based number of the input within that incarnation, or 0 for its boot. */
   readonly step: number;
-  /** Time in the trace. */
+  /** The time of the step in the trace. */
   readonly at: number;
   readonly what: string;
   /** Present if the trace was recorded under another revision of the protocol, which can explain the deviation. */
@@ -28,13 +28,13 @@ export interface Deviation {
 export interface Taken {
   readonly lives: number;
   readonly steps: number;
-  /** Bytes of outputs that were compared. */
+  /** The number of output bytes that were compared. */
   readonly bytes: number;
-  /** At most one for each life: after it the machine's state differs anyway. */
+  /** The first deviation of each incarnation. After it, the states differ anyway. */
   readonly deviations: readonly Deviation[];
 }
 
-/** A life under way. */
+/** An incarnation that is being replayed. */
 interface Living {
   readonly boot: BootRecord;
   readonly protocol: Protocol;
@@ -42,11 +42,11 @@ interface Living {
   readonly out: EffectsWriter;
   state: unknown;
   step: number;
-  /** The effects of the fresh machine in the step whose output comes next, or the error that it threw. */
+  /** The replayed effects of the step whose recorded output comes next, or the error that it threw. */
   expected: Uint8Array | Error | undefined;
 }
 
-/** Checks a trace event by event, in the order of the file. */
+/** Checks a trace event by event, in file order. */
 export class TakeAgain {
   readonly #load: (protocol: string) => Protocol | undefined;
   readonly #lives = new Map<NodeName, Living>();
@@ -55,7 +55,7 @@ export class TakeAgain {
   #steps = 0;
   #bytes = 0;
 
-  /** `load`: a protocol by its name. */
+  /** `load` looks up a protocol by name. */
   constructor(load: (protocol: string) => Protocol | undefined) {
     this.#load = load;
   }
@@ -83,7 +83,7 @@ export class TakeAgain {
     const former = boot.reborn === true ? this.#lives.get(boot.node)?.state : undefined;
     this.#lives.delete(boot.node);
     if (protocol === undefined) {
-      this.#deviate(boot, 0, boot.at, `there is no protocol "${boot.protocol}"`);
+      this.#deviate(boot, 0, boot.at, `unknown protocol "${boot.protocol}"`);
       return;
     }
     this.#count++;
@@ -104,20 +104,22 @@ export class TakeAgain {
 
   #input(life: Living, event: Extract<TraceEvent, { type: 'input' }>): void {
     if (life.expected !== undefined) {
-      this.#fail(life, event.at, 'the output of the step before is missing');
+      this.#fail(life, event.at, 'the output of the previous step is missing');
       return;
     }
     life.step++;
     const input = life.inputs.decode(new Reader(base64Bytes(event.bytes)));
     if (input === undefined) {
-      this.#fail(life, event.at, 'the input is damaged');
+      this.#fail(life, event.at, 'the input is corrupt');
       return;
     }
     this.#steps++;
     this.#guard(life, () => life.protocol.machine.step(life.state, input, event.nowUs, life.out));
   }
 
-  /** Runs a step. Its error counts only if the trace has an output: otherwise the replica failed here too. */
+  /**
+   * Runs a step. An error is a deviation only if the trace has an output; otherwise the real replica also failed here.
+   */
   #guard(life: Living, run: () => void): void {
     try {
       run();
@@ -131,9 +133,9 @@ export class TakeAgain {
     const recorded = base64Bytes(event.bytes);
     const { expected } = life;
     life.expected = undefined;
-    if (expected === undefined) this.#fail(life, event.at, 'an output without an input');
+    if (expected === undefined) this.#fail(life, event.at, 'an output has no matching input');
     else if (expected instanceof Error)
-      this.#fail(life, event.at, `a fresh machine throws: ${expected.message}`);
+      this.#fail(life, event.at, `the replay threw: ${expected.message}`);
     else if (!sameBytes(expected, recorded))
       this.#fail(life, event.at, difference(recorded, expected));
     else this.#bytes += recorded.length;
@@ -175,5 +177,5 @@ function configOf({ config }: BootRecord): Config {
 function difference(recorded: Uint8Array, expected: Uint8Array): string {
   const at = recorded.findIndex((byte, i) => byte !== expected[i]);
   const from = at < 0 ? recorded.length : at;
-  return `it recorded ${recorded.length} bytes of output, a fresh machine gives ${expected.length}; they differ from byte ${from} on`;
+  return `the trace has ${recorded.length} bytes of output and the replay has ${expected.length}; they differ from byte ${from}`;
 }

@@ -1,6 +1,6 @@
 /**
- * Turns the steps of one replica into trace events: what began the step, how keys changed, what was sent. Simulator,
- * explorer and host use it in the same way, and only while a trace is wanted.
+ * Converts the steps of one replica into trace events: the input, the key changes and the effects. The simulator, the
+ * explorer and the host all use it, and only while tracing is enabled.
  */
 import { utf8Text } from '../../base/encodings.ts';
 import { nodeName } from '../../base/node-name.ts';
@@ -14,15 +14,15 @@ export class Tracer {
   readonly #protocol: Protocol;
   readonly #node: NodeName;
   readonly #emit: (event: ShownEvent) => void;
-  /** Keys that the step may have changed, and the last printed state of each. */
+  /** The keys that the step may have changed, and the last reported state of each key. */
   readonly #touched = new Set<string>();
   readonly #states = new Map<string, { to: string; ts: string; value: string | undefined }>();
-  /** Keys of the latest requests. With a log they change later, by messages that name no key. */
+  /** The keys of recent requests. In log-based protocols they change later, through messages that name no key. */
   readonly #asked: Set<string>;
-  /** Effects of the step, which are reported after the changes of keys. */
+  /** The effects of the step, which are reported after the key changes. */
   #effects: ShownEvent[] = [];
 
-  /** `emit` gets the events of complete steps, in order. `asked` is shared by the nodes of one world. */
+  /** `emit` receives the events of completed steps in order. `recentKeys` is shared by all nodes of a world. */
   constructor(
     protocol: Protocol,
     node: NodeName,
@@ -35,9 +35,9 @@ export class Tracer {
     this.#emit = emit;
   }
 
-  // Called at the beginning of a step.
+  // The following methods are called at the start of a step.
 
-  /** `id` is that of the send: see `MessageEvent`. */
+  /** `id` is the id of the matching send; see `MessageEvent`. */
   receive(at: number, from: NodeId, message: unknown, id: string): void {
     const said = this.#message(message);
     this.#emit({ type: 'receive', at, node: this.#node, id, from: nodeName(from), ...said });
@@ -61,12 +61,12 @@ export class Tracer {
 
   timer(at: number, timer: string): void {
     this.#emit({ type: 'timer', at, node: this.#node, timer });
-    // By convention a timer of a key ends in its name.
+    // By convention, the name of a per-key timer ends with the key.
     const key = timer.slice(timer.indexOf(' ') + 1);
     if (this.#states.has(key)) this.#touched.add(key);
   }
 
-  // Called for the effects of the step.
+  // The following methods are called for the effects of a step.
 
   send(at: number, to: NodeId, message: unknown, id: string): void {
     const said = this.#message(message);
@@ -84,7 +84,7 @@ export class Tracer {
     if (told !== undefined) this.#effects.push({ at, node: this.#node, ...told });
   }
 
-  /** Called at the end of the step; `state` is the machine's. */
+  /** Called at the end of a step with the state machine's new state. */
   end(at: number, state: unknown): void {
     for (const key of this.#touched) this.#look(at, key, state);
     for (const key of this.#asked) if (!this.#touched.has(key)) this.#look(at, key, state);
@@ -106,7 +106,7 @@ export class Tracer {
     const value = bytes === null ? undefined : valueText(bytes);
     const before = this.#states.get(key);
     if (before?.to === to && before.ts === ts && before.value === value) return;
-    // A key that was requested at another node and is still absent here is no change.
+    // A key that was requested at another node and is still absent here has not changed.
     if (before === undefined && value === undefined && !this.#touched.has(key)) return;
     this.#states.set(key, { to, ts, value });
     this.#emit({
@@ -128,7 +128,9 @@ export class Tracer {
   }
 }
 
-/** A message in print. The text of `Protocol.show` begins with the kind, then key and timestamp, if any. */
+/**
+ * Splits a message's text into trace fields. `Protocol.show` starts with the kind, followed by any key and timestamp.
+ */
 export function messageText(protocol: Protocol, message: unknown): TraceMessage {
   const { key } = message as { readonly key?: unknown };
   const [kind = '', ...words] = protocol.show(message).split(' ');
@@ -143,7 +145,7 @@ export function messageText(protocol: Protocol, message: unknown): TraceMessage 
   };
 }
 
-/** `read`, `write 7`, `cas 3 to 4`. */
+/** Formats a command, for example `read`, `write 7` or `cas 3 to 4`. */
 function commandText(command: Command): string {
   switch (command.f) {
     case 'get':
@@ -182,10 +184,10 @@ function resultText(result: Result): { outcome: 'ok' | 'fail' | 'info'; text: st
 }
 
 const LONGEST = 24;
-/** Number of keys that are checked for changes after every step. */
+/** The number of recently requested keys that are checked for changes after every step. */
 const MOST_ASKED = 8;
 
-/** The printed form of a value, cut if it is long; characters that terminals cannot show become dots. */
+/** Formats a value for display, truncating it if it is long and replacing unprintable characters with dots. */
 export function valueText(bytes: Uint8Array): string {
   const text = utf8Text(bytes);
   const plain = text.replaceAll(/[^\p{L}\p{N}\p{P}\p{S} ]/gu, '·');

@@ -1,4 +1,4 @@
-/** ABD does what its scripts say, keeps what every protocol has to keep, and each of its bugs is caught. */
+/** Runs the ABD scripts and the protocol conformance suite, which also checks that each injectable bug is detected. */
 import { conforms } from '../protocol.case.ts';
 import { transcripts } from '../script/transcripts.case.ts';
 import { abd } from './abd.ts';

@@ -1,4 +1,4 @@
-/** ABD: a register that a majority holds, with no leader, no lease and no clock. */
+/** ABD: a quorum-replicated register that needs no leader, lease or clock. */
 import { LINEARIZABLE } from '../../../base/mode.ts';
 import type { Protocol } from '../protocol.ts';
 import { showValue } from '../script/operation-words.ts';
@@ -19,12 +19,15 @@ import { printTs } from './timestamp.ts';
 export const abd: Protocol<AbdState, AbdMessage, AbdRecord, never, AbdGhost> = {
   name: 'abd',
   revision: 1,
-  about: 'reads and writes by majorities: no leader, no lease; data live on disk (JACM 1995)',
+  about: 'quorum reads and writes without a leader or lease; data is stored on disk (JACM 1995)',
   machine: abdMachine,
   messages: abdMessages,
   records: abdRecords,
   timing: {
-    retransmitUs: { us: 100_000, about: 'until those who have not answered are asked again' },
+    retransmitUs: {
+      us: 100_000,
+      about: 'time before a request is resent to replicas that have not responded',
+    },
   },
   options: {},
   operations: ['read', 'write'],
@@ -36,8 +39,8 @@ export const abd: Protocol<AbdState, AbdMessage, AbdRecord, never, AbdGhost> = {
   show: showAbdMessage,
   means: (invariant) =>
     invariant === 'one-value'
-      ? 'one and the same write has two different values'
-      : 'fewer than a majority hold a value that a client was told of, so that others may miss it',
+      ? 'the same write has two different values'
+      : 'a value returned to a client is stored on less than a majority, so later reads may miss it',
   peek(s, key) {
     const { ts, value } = versionOf(s, key);
     return { value, ts: printTs(ts), state: 'V' };

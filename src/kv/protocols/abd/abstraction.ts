@@ -1,21 +1,21 @@
-/** What the explorer of ABD leaves out, since nothing that follows depends on it. */
+/** The details of ABD's state that the explorer ignores because they cannot affect later behaviour. */
 import { canonicalText } from '../../codec/canonical.ts';
 import type { Abstraction } from '../model/model.ts';
 import type { AbdMessage } from './messages.ts';
 import type { AbdState, Round, Version } from './state.ts';
 
 export const ABD_ABSTRACTION: Abstraction<AbdState, AbdMessage> = {
-  /** An answer that nobody waits for any more. */
+  /** Identifies responses to rounds that have ended. */
   dead(m, { incarnation, rounds, lost }) {
     if (lost) return true;
     if (m.kind === 'GET' || m.kind === 'SET') return false;
     if (m.life < incarnation) return true;
-    // Numbers of requests are given out once: what is not open was, if somebody answered.
+    // Request ids are never reused, so a response for an unknown id belongs to a finished round.
     const round = rounds.get(m.id);
     return round === undefined || (m.kind === 'HAS' && round.step === 'set');
   },
 
-  /** Positions in the log count from what is on disk; counters, and the order of answers, change nothing. */
+  /** Log positions are made relative to the durable position. Counters and the order of responses are ignored. */
   nodeIdentity({ store, rounds, durable, made, lost }) {
     const place = ({ lsn }: Version): number => Math.max(0, lsn - durable);
     const held = [...store].map(([key, version]) => [key, { ...version, lsn: place(version) }]);

@@ -1,4 +1,4 @@
-/** What must hold of ABD at every moment, and what has to be remembered for it. */
+/** The invariants of ABD and the ghost state that they need. */
 import type { Key } from '../../../base/operation.ts';
 import { newestBy } from '../ghosts.ts';
 import type { Invariant, GlobalState } from '../machine.ts';
@@ -9,7 +9,7 @@ import type { AbdState } from './state.ts';
 import { versionOf } from './state.ts';
 import { type Ts, compareTs, printTs } from './timestamp.ts';
 
-/** By key: the newest timestamp that a client was told of. */
+/** The newest timestamp returned to a client, for each key. */
 export type AbdGhost = Map<Key, Ts>;
 
 type AbdWorld = GlobalState<AbdState, AbdMessage, AbdGhost>;
@@ -21,19 +21,19 @@ export const ABD_INVARIANTS: Readonly<Record<string, Invariant<AbdState, AbdMess
   'majority-holds': majorityHolds,
 };
 
-/** One timestamp never stands for two values. */
+/** Checks that a timestamp identifies a single value. */
 function oneValue(world: AbdWorld): string | undefined {
   for (const key of keysOf(world)) {
     const versions = world.nodes.map((s) => versionOf(s, key));
     for (const [i, a] of versions.entries())
       for (const b of versions.slice(i + 1))
         if (compareTs(a.ts, b.ts) === 0 && !sameBytes(a.value, b.value))
-          return `${key} ${printTs(a.ts)} is ${showValue(a.value)} here and ${showValue(b.value)} there`;
+          return `${key} ${printTs(a.ts)} is ${showValue(a.value)} on one node and ${showValue(b.value)} on another`;
   }
   return undefined;
 }
 
-/** What a client was told of, read or written, a majority holds, or what is newer. */
+/** Checks that every version returned to a client, or a newer one, is stored on a majority. */
 function majorityHolds(world: AbdWorld): string | undefined {
   for (const key of keysOf(world)) {
     const told = world.ghost.get(key);
@@ -42,7 +42,7 @@ function majorityHolds(world: AbdWorld): string | undefined {
     const { members } = (world.nodes[0] as AbdState).config;
     const most = members.length - Math.floor(members.length / 2) - 1;
     if (older.length > most)
-      return `a client was told of ${key} ${printTs(told)}, and ${older.length} of ${members.length} nodes hold something older`;
+      return `an operation on ${key} completed at ${printTs(told)}, but ${older.length} of ${members.length} nodes store an older version`;
   }
   return undefined;
 }

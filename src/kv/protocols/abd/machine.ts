@@ -1,7 +1,7 @@
 /**
- * ABD (Attiya, Bar-Noy and Dolev 1995; with several writers as Lynch and Shvartsman have it): whoever is asked
- * asks a majority, and tells a majority. There is no leader, no lease and no clock, and a node that dies stops
- * nobody. The rules (AB-1 …) are those of docs/internals/protocols.md.
+ * ABD (Attiya, Bar-Noy and Dolev 1995, with the multi-writer extension of Lynch and Shvartsman). The replica that
+ * receives a request queries a majority and then propagates the value to a majority. There is no leader, lease or
+ * clock, so a crashed node blocks no other. The rule numbers (AB-1 …) refer to docs/internals/protocols.md.
  */
 import type { NodeRef } from '../../../base/operation.ts';
 import { type Machine, NO_EFFECTS } from '../machine.ts';
@@ -19,7 +19,7 @@ export const abdMachine: Machine<AbdState, AbdMessage, AbdRecord, never, AbdGhos
     return {
       config,
       incarnation,
-      // AB-11
+      // AB-11: a restarted replica with an empty log has lost its disk.
       lost: incarnation !== 1 && records.length === 0,
       store: new Map(held.map(({ key, ts, value }) => [key, { ts, value, lsn: 0 }])),
       rounds: new Map(),
@@ -41,7 +41,7 @@ export const abdMachine: Machine<AbdState, AbdMessage, AbdRecord, never, AbdGhos
     else if (input.kind === 'timer') tick(s);
     else if (input.kind === 'durable') written(s, input.lsn);
     else if (input.kind === 'message' && !s.lost) receive(s, input.from, input.message);
-    // The explorer keeps states by the thousand: without what was sent.
+    // Drop the effects so that the explorer's saved states do not retain sent messages.
     s.out = NO_EFFECTS;
   },
 
@@ -55,7 +55,7 @@ export const abdMachine: Machine<AbdState, AbdMessage, AbdRecord, never, AbdGhos
     role: 'replica',
     members: config.members.map((id) => ({ id, inc: id === config.self ? incarnation : 0 })),
     keys: { V: store.size, all: store.size },
-    facts: { 'under way': rounds.size, 'written back': writeBacks },
+    facts: { 'in flight': rounds.size, 'written back': writeBacks },
     counters: { resends, writeBacks },
   }),
 

@@ -1,31 +1,31 @@
-/** What replicas of ABD say to each other, in words and in bytes. */
+/** The messages and log records of ABD, with their text and binary formats. */
 import { type Form, LATIN1 } from '../../codec/forms.ts';
 import type { Bytes, Key } from '../../../base/operation.ts';
 import { VALUE, messagesOf, recordsOf } from '../message-codec.ts';
 import { showValue } from '../script/operation-words.ts';
 import { type Ts, TS, printTs } from './timestamp.ts';
 
-/** A value, and the timestamp of whoever wrote it. */
+/** A value and the timestamp of the write that produced it. */
 export interface Held {
   readonly ts: Ts;
   readonly value: Bytes | null;
 }
 
-/** Whom an answer is for: request `id` of the life `life` of whoever asked. */
+/** Identifies a round by the request `id` and the incarnation (`life`) of the coordinator. */
 interface Asked {
   readonly life: number;
   readonly id: number;
 }
 
-/** What do you hold of this key? `brief`: its timestamp will do. */
+/** Queries a replica's version of a key. If `brief` is set, only the timestamp is needed. */
 export type Get = Asked & { readonly kind: 'GET'; readonly key: Key; readonly brief: boolean };
 export type Has = Asked & Held & { readonly kind: 'HAS' };
-/** Hold this, unless you hold something newer. */
+/** Tells a replica to store this version unless it has a newer one. */
 export type Set = Asked & Held & { readonly kind: 'SET'; readonly key: Key };
 export type Ok = Asked & { readonly kind: 'OK' };
 export type AbdMessage = Get | Has | Set | Ok;
 
-/** `born`: the first record of a log, so that a node that lost its disk knows. */
+/** Every log starts with a `born` record, so that a node can detect that it has lost its disk. */
 export type AbdRecord =
   | { readonly kind: 'born' }
   | (Held & { readonly kind: 'held'; readonly key: Key });

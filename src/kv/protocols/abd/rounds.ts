@@ -1,4 +1,4 @@
-/** The way of a request: a question to a majority, then, if need be, an order to a majority. */
+/** The two phases of an operation: query a majority, then propagate the value to a majority if necessary. */
 import type { Command, NodeId, Result } from '../../../base/operation.ts';
 import type { Input } from '../machine.ts';
 import { DONE, failure } from '../results.ts';
@@ -7,7 +7,7 @@ import { type AbdState, type Round, type Version, majorityOf, versionOf } from '
 import { hold, placeOf } from './store.ts';
 import { type Ts, NEVER, compareTs, printTs } from './timestamp.ts';
 
-/** The one timer: it sends again (AB-9), and looks at deadlines (AB-10). */
+/** The only timer. It drives retransmission (AB-9) and enforces deadlines (AB-10). */
 const TICK = 'tick';
 
 type Request = Extract<Input<never, never>, { kind: 'request' }>;
@@ -42,7 +42,7 @@ function refusal({ f }: Command): Result {
   );
 }
 
-/** To all who have not answered in this step. */
+/** Sends the message of the current phase to every replica that has not responded. */
 function send({ config, incarnation: life, out }: AbdState, round: Round): void {
   const { id, key, newest, heard } = round;
   const message: Get | Set =
@@ -53,14 +53,14 @@ function send({ config, incarnation: life, out }: AbdState, round: Round): void 
     if (to !== config.self && !heard.includes(to)) out.send(to, message, 0);
 }
 
-/** The node's own answer counts once it is on disk, like any other. */
+/** Counts the local replica's response, which like any other must wait until the version is durable. */
 function answerMyself(s: AbdState, round: Round, own: Version): void {
   if (placeOf(s, own) > s.durable) round.own = own;
   else if (round.step === 'get') hearHas(s, round, s.config.self, own);
   else hearOk(s, round, s.config.self);
 }
 
-/** The log is on disk up to there. */
+/** Handles the notification that the log is durable up to `lsn`. */
 export function written(s: AbdState, lsn: number): void {
   s.durable = lsn;
   for (const round of s.rounds.values()) {
@@ -85,13 +85,13 @@ function hearHas(s: AbdState, round: Round, from: NodeId, { ts, value }: Held): 
   round.heard.push(from);
   if (round.heard.length < majorityOf(s)) return;
   if (round.write !== undefined) return write(s, round, round.newest.ts);
-  // AB-7: a majority holds it already.
+  // AB-7: the write-back is unnecessary if a majority already stores this version.
   if (round.agreed || s.config.bugs.has('no-write-back')) return done(s, round);
   s.writeBacks++;
   spread(s, round);
 }
 
-/** AB-3: above everything that a majority knows of. */
+/** AB-3: a write chooses a timestamp higher than any that the majority reported. */
 function write(s: AbdState, round: Round, highest: Ts): void {
   const { config, incarnation } = s;
   const { bugs } = config;
@@ -106,7 +106,7 @@ function write(s: AbdState, round: Round, highest: Ts): void {
   spread(s, round);
 }
 
-/** A majority shall hold the newest value, or a newer one (AB-4, AB-8). */
+/** Starts the propagation phase, after which a majority stores this version or a newer one (AB-4, AB-8). */
 function spread(s: AbdState, round: Round): void {
   Object.assign(round, { step: 'set', heard: [], sentUs: s.nowUs });
   delete round.own;
@@ -124,11 +124,11 @@ function done({ rounds, out }: AbdState, { id, key, write: blind, newest }: Roun
   rounds.delete(id);
   if (out.quiet !== true)
     out.event({ type: 'done', key, ts: printTs(newest.ts), op: id, detail: newest.ts });
-  // What it tells is on the disks of a majority: nothing to wait for.
+  // The version is durable on a majority, so the response need not wait for the local disk.
   out.reply(id, blind ? DONE : { type: 'value', value: newest.value }, 0);
 }
 
-/** Time passed: who is silent is told again, and nobody waits longer than he wants to. */
+/** Retransmits to replicas that have not responded, and fails operations whose deadline has passed. */
 export function tick(s: AbdState): void {
   const { config, nowUs } = s;
   for (const round of s.rounds.values()) {
@@ -142,7 +142,7 @@ export function tick(s: AbdState): void {
   if (s.rounds.size > 0) armTick(s);
 }
 
-/** AB-10: an order may take effect long after, since whoever reads the value tells others. */
+/** AB-10: a write in the propagation phase is indeterminate, because a later read may still write it back. */
 function giveUp({ rounds, out }: AbdState, { id, write: blind, step }: Round): void {
   rounds.delete(id);
   const ordered = blind !== undefined && step === 'set';

@@ -1,51 +1,53 @@
-/** What a replica of ABD holds, and what it is in the middle of. */
+/** The state of an ABD replica: its stored versions and its operations in progress. */
 import type { Bytes, Key, NodeId } from '../../../base/operation.ts';
 import type { Config, Effects } from '../machine.ts';
 import type { AbdMessage, AbdRecord, Held } from './messages.ts';
 import { NEVER } from './timestamp.ts';
 
-/** What a replica holds of a key. Never changed; a newer one takes its place. */
+/** A replica's version of a key. It is immutable and is replaced by newer versions. */
 export interface Version extends Held {
-  /** Position of its record in the log; 0: it was there at the boot. */
+  /** The position of its log record, or 0 if it was recovered at boot. */
   readonly lsn: number;
 }
 
-/** A request on its way: one question to a majority, then perhaps an order to a majority. */
+/** An operation in progress, in either its query phase or its propagation phase. */
 export interface Round {
   readonly id: number;
   readonly key: Key;
-  /** What is to be written; absent: it is a read. */
+  /** The value to write. It is absent for a read. */
   readonly write?: { readonly value: Bytes };
   readonly deadlineUs: number;
   step: 'get' | 'set';
-  /** Who answered in this step. */
+  /** The replicas that have responded in this phase. */
   heard: NodeId[];
-  /** Asking: the newest that was heard of. Ordering: what all shall hold. */
+  /** The newest version seen in the query phase, or the version being propagated. */
   newest: Held;
-  /** All who answered so far hold the same. */
+  /** Whether all responses so far reported the same version. */
   agreed: boolean;
-  /** The node's own answer, which waits for its disk like any other. */
+  /** The local replica's response while it waits for the disk. */
   own?: Version;
-  /** When it was last sent, µs. */
+  /** The time of the last transmission, in µs. */
   sentUs: number;
 }
 
 export interface AbdState {
   readonly config: Config;
   readonly incarnation: number;
-  /** It lost its disk, and with it what it told others that it holds. */
+  /** Whether the replica has lost its disk, and with it versions that it had acknowledged. */
   readonly lost: boolean;
   readonly store: Map<Key, Version>;
   readonly rounds: Map<number, Round>;
-  /** Timestamps made in this life. */
+  /** The number of timestamps generated in this incarnation. */
   made: number;
-  /** Up to here its log is on disk. */
+  /** The position up to which the log is durable. */
   durable: number;
-  /** Records since the log was last made short. */
+  /** The number of records in the log, which is reset by compaction. */
   appended: number;
   resends: number;
   writeBacks: number;
-  /** Of the step that runs, so that the rules read as rules; not saved. */
+  /**
+   * The time and effects of the current step, kept here to avoid passing them to every function. They are not saved.
+   */
   nowUs: number;
   out: Effects<AbdMessage, AbdRecord>;
 }

@@ -1,12 +1,12 @@
-/** What a replica holds on its disk. */
+/** The persistent key-value state of an ABD replica. */
 import type { Held } from './messages.ts';
 import { type AbdState, type Version, versionOf } from './state.ts';
 import { compareTs, printTs } from './timestamp.ts';
 
-/** Records beyond two for each key after which the log is made short. */
+/** The log is compacted when it has this many records more than two per key. */
 const SPARE_RECORDS = 10_000;
 
-/** Takes what is newer than what it has (AB-4). Returns what it has then. */
+/** Stores the version if it is newer than the current one (AB-4), and returns the resulting version. */
 export function hold(s: AbdState, key: string, { ts, value }: Held): Version {
   const { out } = s;
   const before = versionOf(s, key);
@@ -19,7 +19,7 @@ export function hold(s: AbdState, key: string, { ts, value }: Held): Version {
   return now;
 }
 
-/** The log holds one record for each key again. */
+/** Compacts the log to one record per key. */
 function shorten(s: AbdState): void {
   const held = [...s.store].map(
     ([key, { ts, value }]) => ({ kind: 'held', key, ts, value }) as const,
@@ -28,7 +28,7 @@ function shorten(s: AbdState): void {
   s.appended = held.length + 1;
 }
 
-/** What an answer that tells of a version waits for: its place in the log (AB-2). */
+/** Returns the log position that must be durable before this version is reported (AB-2). */
 export function placeOf({ config }: AbdState, { lsn }: Version): number {
   return config.bugs.has('ok-before-disk') ? 0 : lsn;
 }

@@ -1,6 +1,6 @@
 /**
- * Timestamps of ABD: a number, and who wrote under it. No two writes have the same one: a node counts its
- * writes, and its count begins anew with each of its lives.
+ * An ABD timestamp: a version number and the identity of the write. Timestamps are unique because each node numbers its
+ * writes within each incarnation.
  */
 import type { Form } from '../../codec/forms.ts';
 import { nodeName } from '../../../base/node-name.ts';
@@ -8,24 +8,24 @@ import type { NodeId } from '../../../base/operation.ts';
 import { VERSION } from '../message-codec.ts';
 
 export interface Ts {
-  /** One more than the highest that a majority knew of. */
+  /** One more than the highest version number that the queried majority reported. */
   readonly v: number;
   readonly node: NodeId;
-  /** Incarnation of the node that made it. */
+  /** The incarnation of the writer. */
   readonly life: number;
-  /** The node's writes of that life, from 1. */
+  /** The one-based sequence number of the write within that incarnation. */
   readonly nth: number;
 }
 
-/** Of a key that nobody ever wrote. */
+/** The timestamp of a key that has never been written. */
 export const NEVER: Ts = { v: 0, node: 0, life: 0, nth: 0 };
 
-/** Above 0: `a` is the newer one. */
+/** Returns a positive number if `a` is newer than `b`. */
 export function compareTs(a: Ts, b: Ts): number {
   return a.v - b.v || a.node - b.node || a.life - b.life || a.nth - b.nth;
 }
 
-/** `2.n1`: number and writer; from a node's second life on, and second write, those too. */
+/** Formats a timestamp as `2.n1`, adding the incarnation and sequence number if either exceeds 1. */
 export function printTs({ v, node, life, nth }: Ts): string {
   if (v === 0) return '0';
   return `${v}.${nodeName(node)}${life > 1 || nth > 1 ? `/${life}/${nth}` : ''}`;

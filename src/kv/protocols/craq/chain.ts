@@ -1,26 +1,28 @@
-/** The chain that a view stands for, and a node's place in it. */
+/** The chain that a view defines, and this node's position in it. */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import type { View } from '../membership.ts';
 
 export interface Chain {
   readonly view: View;
-  /** This node is a full member. */
+  /** Whether this node is a full member. */
   readonly full: boolean;
-  /** From head to last. */
+  /** The node ids in chain order, starting at the head. */
   readonly order: readonly NodeId[];
   readonly head: NodeId;
   /** The last full member. */
   readonly tail: NodeId;
-  /** Neighbours of this node; undefined: it is the first, or the last, or waits to be let in. */
+  /**
+   * The predecessor and successor of this node. They are undefined at the ends of the chain and for a waiting shadow.
+   */
   readonly before: NodeId | undefined;
   readonly after: NodeId | undefined;
-  /** Members by id. */
+  /** The members, indexed by id. */
   readonly members: readonly (NodeRef | undefined)[];
 }
 
 /**
- * CQ-1: whoever came later stands further down, so that a new head has seen all that went to those behind it.
- * Of the shadows the first alone is in the chain: it copies from the tail before it, and the others wait.
+ * CQ-1: nodes are ordered by the epoch in which they joined, so a new head has seen every update that its successors
+ * have. Only the first shadow is in the chain, where it copies from the tail; the other shadows wait.
  */
 export function chainOf(view: View, self: NodeRef): Chain {
   const entered = ({ id }: NodeRef): number => view.gen[id] ?? view.epoch;
@@ -48,7 +50,7 @@ export function chainOf(view: View, self: NodeRef): Chain {
   };
 }
 
-/** What a node is in the chain, for people. */
+/** Returns the display name of a node's role in the chain. */
 export function placeOf({ order, head, tail, full }: Chain, id: NodeId): string {
   if (!full) return order.includes(id) ? 'copying' : 'waiting';
   if (id === head) return head === tail ? 'head and tail' : 'head';

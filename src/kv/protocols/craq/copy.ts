@@ -1,4 +1,4 @@
-/** CQ-13: who joins copies all keys from the tail, while new versions reach it down the chain. */
+/** CQ-13: a joining node copies all keys from the tail while it receives new versions through the chain. */
 import type { NodeRef } from '../../../base/operation.ts';
 import { goOn, partAfter } from '../copying.ts';
 import type { Chain } from './chain.ts';
@@ -8,10 +8,10 @@ import { compareVersions, printVersion } from './version.ts';
 
 export const COPY_TIMER = 'copy';
 
-/** The most keys of a part. */
+/** The maximum number of keys in a chunk. */
 const PART_KEYS = 512;
 
-/** After each view. Only the last of the chain copies; a full member has no business with it. */
+/** Starts or cancels the state transfer after a view change. Only a shadow at the end of the chain copies. */
 export function arrangeCopy(s: Core, chain: Chain): void {
   if (chain.full || chain.order.at(-1) !== s.self.id) {
     s.copying = undefined;
@@ -22,7 +22,7 @@ export function arrangeCopy(s: Core, chain: Chain): void {
   ask(s);
 }
 
-/** Also when no answer came. */
+/** Requests the next chunk, and repeats the request on a timeout. */
 export function ask(s: Core): void {
   const { chain, copying } = s;
   if (chain === undefined || copying === undefined || copying.done) return;
@@ -33,7 +33,7 @@ export function ask(s: Core): void {
 
 export function onCopyRequest(s: Core, from: NodeRef, { epoch, cursor }: CopyRequest): void {
   if (s.chain?.tail !== s.self.id) return;
-  // The newest versions, clean or not: the tail before this one may have made them clean.
+  // Send the newest versions even if they are dirty, because the previous tail may have committed them.
   const part = partAfter(s, s.store, { epoch, cursor, most: PART_KEYS }, (key) => {
     const { version, value } = newestOf(s, key);
     return { key, version, value };

@@ -1,8 +1,8 @@
-/** CRAQ does what its scripts say, keeps what every protocol has to keep, and each of its bugs is caught. */
+/** Runs the CRAQ scripts and the protocol conformance suite, which also checks that each injectable bug is detected. */
 import { conforms } from '../protocol.case.ts';
 import { transcripts } from '../script/transcripts.case.ts';
 import { craq } from './craq.ts';
 
 transcripts(craq, new URL('scripts/', import.meta.url));
-// Heartbeats make its runs long.
+// Heartbeats make CRAQ's runs slow, so fewer seeds are used.
 conforms(craq, { seeds: 60 });

@@ -1,4 +1,4 @@
-/** CRAQ: writes go down a chain, any node answers reads. The shared membership repairs the chain. */
+/** CRAQ: writes propagate down a chain, and any node serves reads. The shared membership service repairs the chain. */
 import { LINEARIZABLE } from '../../../base/mode.ts';
 import type { AcceptorRecord } from '../membership/codec.ts';
 import type { MembershipMessage } from '../membership/messages.ts';
@@ -28,7 +28,7 @@ const COMMON = {
     {
       name: 'local',
       promises: ['monotonic-writes', 'writes-follow-reads'],
-      about: 'reads ask nobody: what a node knows to be finished, which may be stale',
+      about: 'reads return the local clean version without querying the tail, and may be stale',
     },
   ],
   survives: { data: 'memory', clocks: 'leases' },
@@ -43,12 +43,12 @@ const COMMON = {
   },
 } satisfies Partial<Protocol>;
 
-/** The chain alone, whose views come from outside: for scripts and the explorer. */
+/** The chain with externally supplied views, for scripts and the explorer. */
 const chain: Protocol<CraqState<undefined>, CraqMessage, never, ScriptedCommand, CraqGhost> = {
   ...COMMON,
   name: 'craq-chain',
   revision: 1,
-  about: 'the data path of craq alone',
+  about: 'the data path of craq, without membership',
   machine: replicaOf(CRAQ_DATA, scriptedMembership),
   messages: craqMessages,
   records: { encode() {}, decode: () => undefined },
@@ -67,7 +67,8 @@ export const craq: Protocol<
   ...withMembership(craqMessages, showCraqMessage),
   name: 'craq',
   revision: 1,
-  about: 'writes go down a chain, any node answers reads; data live in memory (USENIX ATC 2009)',
+  about:
+    'chain replication in which any node serves reads; data is kept in memory (USENIX ATC 2009)',
   machine: replicaOf(CRAQ_DATA, reliableMembership),
   script: CRAQ_SCRIPT,
   models: { of: (bounds) => craqModel(chain, bounds) },

@@ -1,4 +1,4 @@
-/** What changes with a view: the chain closes over who is gone, and what was on its way is sent again. */
+/** View changes: the chain is relinked around removed nodes, and in-flight messages are retransmitted. */
 import type { View } from '../membership.ts';
 import { failure } from '../results.ts';
 import { chainOf } from './chain.ts';
@@ -7,10 +7,10 @@ import { askTail } from './reads.ts';
 import { type Core, answer, refusal } from './state.ts';
 import { bring, passAgain } from './updates.ts';
 
-/** Installs a later view, of which this node is a member. */
+/** Installs a newer view that includes this node. */
 export function install(s: Core, view: View): void {
   s.chain = chainOf(view, s.self);
-  // Whoever asked asks again, in this epoch.
+  // Drop pending version queries, because their senders repeat them in the new epoch.
   for (const [key, waiters] of s.waiting)
     s.waiting.set(
       key,
@@ -20,14 +20,14 @@ export function install(s: Core, view: View): void {
   sendAgain(s);
 }
 
-/** CQ-12, in an order that follows from the state alone. */
+/** CQ-12: retransmits in-flight messages, in an order that depends only on the state. */
 function sendAgain(s: Core): void {
   for (const key of [...s.dirty.keys()].toSorted()) passAgain(s, key);
   for (const [id, own] of s.reads) askTail(s, id, own);
   for (const [nth, own] of s.updates) if (!own.placed) bring(s, nth, own);
 }
 
-/** Not a member any more: answers everyone, forgets everything. */
+/** Fails all pending requests and discards all data after this node has been removed. */
 export function stop(s: Core): void {
   s.leaseUntilUs = 0;
   s.chain = undefined;

@@ -1,4 +1,4 @@
-/** What must hold of a chain at every moment, and what has to be remembered for it. */
+/** The invariants of CRAQ and the ghost state that they need. */
 import { nodeName } from '../../../base/node-name.ts';
 import type { Key } from '../../../base/operation.ts';
 import { sameBytes } from '../../../base/memory.ts';
@@ -7,7 +7,7 @@ import type { GlobalState } from '../machine.ts';
 import { type Core, cleanOf, newestOf } from './state.ts';
 import { type Version, compareVersions, printVersion, type Held } from './version.ts';
 
-/** By key: the newest version that was clean anywhere. */
+/** The newest version that has been clean on any node, for each key. */
 export type CraqGhost = Map<Key, Version>;
 
 type CraqWorld = GlobalState<{ readonly core: Core }, unknown, CraqGhost>;
@@ -35,7 +35,7 @@ function forEachKey(
   };
 }
 
-/** One version never stands for two values. */
+/** Checks that a version identifies a single value. */
 function oneValue(_world: CraqWorld, cores: readonly Core[], key: Key): string | undefined {
   const known = new Map<string, Held>();
   for (const s of cores)
@@ -49,7 +49,7 @@ function oneValue(_world: CraqWorld, cores: readonly Core[], key: Key): string |
   return undefined;
 }
 
-/** Whatever a node has, all that stand before it in the chain have, or what is newer. */
+/** Checks that a node's predecessor has every version that the node has, or a newer one. */
 function chainOrder(_world: CraqWorld, cores: readonly Core[], key: Key): string | undefined {
   for (const s of cores) {
     const before = cores.find(
@@ -61,12 +61,12 @@ function chainOrder(_world: CraqWorld, cores: readonly Core[], key: Key): string
     if (before === undefined) continue;
     const [here, there] = [newestOf(s, key).version, newestOf(before, key).version];
     if (compareVersions(here, there) > 0)
-      return `${nodeName(s.self.id)} has ${key} ${printVersion(here)}, and ${nodeName(before.self.id)} before it only ${printVersion(there)}`;
+      return `${nodeName(s.self.id)} has ${key} ${printVersion(here)}, but its predecessor ${nodeName(before.self.id)} has only ${printVersion(there)}`;
   }
   return undefined;
 }
 
-/** What was clean once, no node that serves takes an older version for clean and newest. */
+/** Checks that no serving node treats a version as clean and current after a newer one has been clean anywhere. */
 function nobodyBehind(world: CraqWorld, cores: readonly Core[], key: Key): string | undefined {
   const newest = world.ghost.get(key);
   if (newest === undefined) return undefined;
@@ -79,14 +79,13 @@ function nobodyBehind(world: CraqWorld, cores: readonly Core[], key: Key): strin
   );
   return (
     late &&
-    `${nodeName(late.self.id)} serves ${key} ${printVersion(cleanOf(late, key).version)}, though ${printVersion(newest)} was clean`
+    `${nodeName(late.self.id)} serves ${key} ${printVersion(cleanOf(late, key).version)} although ${printVersion(newest)} was clean`
   );
 }
 
-/** What it means for people that they do not hold. */
+/** A plain-language explanation of each invariant violation. */
 export const CRAQ_MEANINGS: Readonly<Record<string, string>> = {
-  'one-value': 'one and the same write has two different values',
-  'chain-order':
-    'a node has a write that one before it in the chain has not, so that it may get lost',
-  'nobody-behind': 'a node would answer with an older value than one that was finished',
+  'one-value': 'the same write has two different values',
+  'chain-order': 'a node has a write that its predecessor lacks, so the write may be lost',
+  'nobody-behind': 'a node would return a value older than a committed one',
 };

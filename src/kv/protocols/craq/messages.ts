@@ -1,4 +1,4 @@
-/** What nodes of a chain say to each other, in words and in bytes. All of it holds in one epoch only. */
+/** The messages of CRAQ, with their text and binary formats. Each message is valid in one epoch only. */
 import { readCommand, readResult, writeCommand, writeResult } from '../../codec/command-codec.ts';
 import { BOOL, type Form, LATIN1, UINT, list, nullable, struct } from '../../codec/forms.ts';
 import type { Key, Result } from '../../../base/operation.ts';
@@ -13,31 +13,31 @@ interface OfEpoch {
   readonly epoch: number;
 }
 
-/** To the head: carry out the `nth` update of the sender. It waits for none below `floor` any more. */
+/** Asks the head to execute the sender's `nth` update. The sender no longer waits for updates below `floor`. */
 export interface Forward extends OfEpoch {
   readonly kind: 'FORWARD';
   readonly nth: number;
   readonly floor: number;
   readonly command: Writing;
 }
-/** From the head: it wrote nothing, and answers this. */
+/** The head's response to an update that wrote nothing. */
 export interface Told extends OfEpoch {
   readonly kind: 'TOLD';
   readonly nth: number;
   readonly result: Result;
 }
-/** Down the chain: a new version. */
+/** Propagates a new version down the chain. */
 export interface Put extends OfEpoch, Update {
   readonly kind: 'PUT';
   readonly key: Key;
 }
-/** Up the chain: all that stand behind the sender have this version. */
+/** Acknowledges up the chain that all of the sender's successors have this version. */
 export interface Clean extends OfEpoch {
   readonly kind: 'CLEAN';
   readonly key: Key;
   readonly version: Version;
 }
-/** To the tail: which version counts? */
+/** A version query, which asks the tail for the committed version of a key. */
 export interface Ask extends OfEpoch {
   readonly kind: 'ASK';
   readonly key: Key;
@@ -49,7 +49,7 @@ export interface Is extends OfEpoch {
   readonly id: number;
   readonly version: Version;
 }
-/** To the tail: the keys after `cursor`, please. */
+/** Asks the tail for the keys that follow `cursor`. */
 export interface CopyRequest extends OfEpoch {
   readonly kind: 'COPY_REQ';
   readonly cursor: Key | null;

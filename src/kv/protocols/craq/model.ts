@@ -1,4 +1,4 @@
-/** The chain as a model: views, restarts and removals come from the environment. */
+/** Builds the explorer's model of the chain. The environment supplies views, restarts and removals. */
 import { boundedModel } from '../model/bounded-model.ts';
 import type { Bounds } from '../model/bounds.ts';
 import { clientRequests } from '../model/clients.ts';
@@ -25,7 +25,7 @@ export function craqModel(protocol: Protocol, bounds: Bounds): Model {
       forget({ core }: CraqState) {
         core.copying &&= { ...core.copying, keys: 0, of: 0 };
       },
-      // Everything holds in one epoch, and epochs only grow.
+      // A message is valid in one epoch only, and epochs never decrease.
       dead: (m: CraqMessage, { core }: CraqState) => m.epoch < (core.chain?.view.epoch ?? 0),
     },
   };

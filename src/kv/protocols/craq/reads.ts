@@ -1,4 +1,4 @@
-/** Reads: any node answers what is clean; of a dirty key the tail says which version counts. */
+/** Reads: any node serves a clean key locally, and queries the tail for the committed version of a dirty key. */
 import type { Key, NodeRef } from '../../../base/operation.ts';
 import type { Ask, Is } from './messages.ts';
 import {
@@ -19,18 +19,18 @@ export function read(s: Core, id: number, key: Key, deadlineUs: number): void {
   s.counters.reads++;
   const own: OwnRead = { key, deadlineUs, sentUs: s.nowUs };
   s.reads.set(id, own);
-  // CQ-8
+  // CQ-8: a clean key is read locally.
   if (bugs.has('read-dirty')) answerRead(s, id, newestOf(s, key));
   else if (!s.dirty.has(key) || mode === 'local' || bugs.has('read-clean-while-dirty'))
     answerRead(s, id, cleanOf(s, key));
   else {
-    // CQ-9. It may become clean here sooner than the tail answers.
+    // CQ-9: the key may become clean locally before the tail responds.
     awaitClean(s, key, { upTo: newestOf(s, key).version, task: { kind: 'read', id } });
     askTail(s, id, own);
   }
 }
 
-/** The tail itself waits until the key is clean. */
+/** Sends a version query. The tail itself instead waits until the key is clean. */
 export function askTail(s: Core, id: number, own: OwnRead): void {
   const { chain } = s;
   if (chain === undefined || chain.tail === s.self.id) return;
@@ -39,7 +39,10 @@ export function askTail(s: Core, id: number, own: OwnRead): void {
   s.out.send(chain.tail, { kind: 'ASK', epoch: chain.view.epoch, key: own.key, id }, 0);
 }
 
-/** CQ-10: only a tail that may serve knows what counts; and what is dirty there may count already. */
+/**
+ * CQ-10: the tail responds only while it holds a lease, and first waits for dirty versions, which may already be
+ * committed.
+ */
 export function onAsk(s: Core, from: NodeRef, { key, id }: Ask): void {
   const { bugs } = s.config;
   if (s.chain?.tail !== s.self.id) return;
@@ -58,7 +61,7 @@ export function nameVersion(s: Core, to: number, id: number, key: Key): void {
   s.out.send(to, { kind: 'IS', epoch: chain.view.epoch, key, id, version }, 0);
 }
 
-/** CQ-11 */
+/** CQ-11: completes the read with the version that the tail reported, or a newer clean one. */
 export function onIs(s: Core, _from: NodeRef, { id, key, version }: Is): void {
   const clean = cleanOf(s, key);
   const named = s.dirty.get(key)?.updates.find((u) => compareVersions(u.version, version) === 0);
@@ -66,7 +69,7 @@ export function onIs(s: Core, _from: NodeRef, { id, key, version }: Is): void {
   else if (named !== undefined) answerRead(s, id, named);
 }
 
-/** Answers a read that is still open. */
+/** Completes a read if it is still pending. */
 export function answerRead(s: Core, id: number, { version, value }: Held): void {
   const own = s.reads.get(id);
   if (own === undefined) return;

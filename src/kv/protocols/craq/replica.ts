@@ -1,4 +1,4 @@
-/** The data path of CRAQ, as a replica takes it. */
+/** Adapts the CRAQ data path to the generic replica. */
 import { fromCanonical, toCanonical } from '../../codec/canonical.ts';
 import { nodeName } from '../../../base/node-name.ts';
 import type { NodeRef } from '../../../base/operation.ts';
@@ -36,7 +36,7 @@ export const CRAQ_DATA: DataRules<Core, CraqMessage, CraqGhost> = {
     const place = chain === undefined ? 'none' : placeOf(chain, self.id);
     return {
       role: place,
-      // Whose loss stops writes.
+      // The head is reported as the leader because writes stop when it fails.
       ...(chain && { leader: chain.head }),
       ...(copying && { transfer: { keys: copying.keys, of: copying.of } }),
       keys: { V: store.size, dirty: dirty.size, all: store.size },
@@ -66,7 +66,7 @@ type Handlers = {
   ) => void;
 };
 
-/** One handler for each kind: a message without one does not compile. */
+/** The mapped type makes a missing handler a compile error. */
 const HANDLERS: Handlers = {
   FORWARD: onForward,
   TOLD: onTold,
@@ -78,7 +78,7 @@ const HANDLERS: Handlers = {
   COPY: onCopy,
 };
 
-/** Whatever is said holds in the view of its epoch, among its members. */
+/** Handles a message only if it has the current epoch and its sender is a member of the current view. */
 function onMessage(s: Core, from: NodeRef, m: CraqMessage): void {
   const { chain } = s;
   if (chain?.view.epoch === m.epoch && chain.members[from.id]?.inc === from.inc)

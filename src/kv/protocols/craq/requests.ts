@@ -1,4 +1,4 @@
-/** Clients: what they ask, how long they wait, and that they leave. */
+/** Handles client requests, their deadlines and client disconnections. */
 import type { Command } from '../../../base/operation.ts';
 import { EXPIRED } from '../in-view.ts';
 import { failure } from '../results.ts';
@@ -18,13 +18,13 @@ export function onRequest(s: Core, id: number, command: Command, deadlineUs: num
   bring(s, nth, own);
 }
 
-/** The client of a request left: nobody is told. What went to the head may take effect all the same. */
+/** Forgets the request of a disconnected client. An update that was sent to the head may still take effect. */
 export function onGone(s: Core, id: number): void {
   s.reads.delete(id);
   for (const [nth, own] of s.updates) if (own.id === id) s.updates.delete(nth);
 }
 
-/** Nobody waits longer than he wants to, and what is not answered is sent again. */
+/** Expires requests whose deadline has passed, and retransmits unacknowledged messages. */
 export function onTick(s: Core): void {
   const { nowUs } = s;
   s.tickUs = 0;
@@ -52,7 +52,7 @@ export function onTick(s: Core): void {
   arm(s, nextUs);
 }
 
-/** After each step: the timer goes off as long as anything is open, and not after a deadline. */
+/** Runs after each step to keep the timer armed while anything is pending, no later than the next deadline. */
 export function arm(s: Core, deadlineUs: number): void {
   if (s.reads.size + s.updates.size + s.dirty.size === 0) return;
   const dueUs = Math.min(s.nowUs + s.config.timing.retransmitUs, Math.max(deadlineUs, s.nowUs + 1));

@@ -1,4 +1,4 @@
-/** CRAQ in transcripts: for each key the clean version, and the dirty ones behind it. */
+/** Describes CRAQ in script transcripts: each key shows its clean version, followed by its dirty versions. */
 import { MEMBERSHIP_TIMER } from '../membership.ts';
 import { MEMBERSHIP_WORDS, QUIET } from '../membership/script-words.ts';
 import { showValue } from '../script/operation-words.ts';
@@ -17,10 +17,10 @@ const SHOWN: ScriptWords<CraqState> = {
   runs: (timer) => timer.startsWith(MEMBERSHIP_TIMER),
 };
 
-/** With the membership that decides by itself. */
+/** The script dialect for CRAQ with the reliable membership service. */
 export const CRAQ_SCRIPT: ScriptWords<CraqState> = { ...SHOWN, words: MEMBERSHIP_WORDS };
 
-/** Where the script is the membership. */
+/** The script dialect for the chain alone, where the script installs the views. */
 export const CHAIN_SCRIPT: ScriptWords<CraqState> = { ...SHOWN, words: SCRIPTED_WORDS };
 
 function versions(core: Core, key: string): string {

@@ -1,7 +1,7 @@
 /**
- * State of one node's data path: its keys, its place in the chain, open requests.
+ * The state of one node's data path: its keys, its position in the chain and its pending requests.
  *
- * `out` and `nowUs` are those of the step that runs, so that the rules read as rules; they are not saved.
+ * `out` and `nowUs` belong to the current step and are not saved.
  */
 import type { Key, NodeId, Result } from '../../../base/operation.ts';
 import type { Copying } from '../copying.ts';
@@ -16,31 +16,31 @@ import type { CraqTiming } from './timing.ts';
 import { type By, type Held, NEVER, type Update, type Version } from './version.ts';
 
 export interface Dirty {
-  /** Oldest first, each one more than the one before. */
+  /** The dirty updates, oldest first, with consecutive version numbers. */
   updates: readonly Update[];
-  /** When they were last passed on, µs. */
+  /** The time at which they were last forwarded, in µs. */
   sentUs: number;
 }
 
-/** An update that a client asked this node for. */
+/** A pending update from one of this node's clients. */
 export interface OwnUpdate {
   readonly id: number;
   readonly command: Writing;
   readonly deadlineUs: number;
-  /** When the head was last asked, µs. */
+  /** The time at which it was last sent to the head, in µs. */
   sentUs: number;
-  /** It came down the chain: the head need not be asked again. */
+  /** Whether the update has come down the chain, so that it need not be resent to the head. */
   placed: boolean;
 }
 
-/** A read that found its key dirty. */
+/** A pending read of a dirty key. */
 export interface OwnRead {
   readonly key: Key;
   readonly deadlineUs: number;
   sentUs: number;
 }
 
-/** What is done once a key is clean up to a version. */
+/** A task that runs once a key is clean up to a given version. */
 export interface Waiter {
   readonly upTo: Version;
   readonly task:
@@ -49,33 +49,35 @@ export interface Waiter {
     | { readonly kind: 'tell'; readonly by: By; readonly result: Result };
 }
 
-/** What a node has seen of the updates of another one, so that the head carries out each of them once. */
+/** The deduplication record of another node's updates, which lets any head execute each update at most once. */
 export interface Taken {
   readonly inc: number;
   floor: number;
-  /** By number; null: it came, or comes, down the chain. A result: it wrote nothing, and answered this. */
+  /**
+   * The outcomes by sequence number: the result of an update that wrote nothing, or null for one sent down the chain.
+   */
   readonly results: Map<number, Result | null>;
 }
 
 export interface Core extends DataPath {
   readonly config: Config<CraqTiming>;
-  /** Undefined: in no view. */
+  /** The current chain, or undefined if this node is not in a view. */
   chain: Chain | undefined;
-  /** Clean versions, of dirty keys too. */
+  /** The clean version of each key, including keys that also have dirty versions. */
   readonly store: Map<Key, Held>;
   readonly dirty: Map<Key, Dirty>;
   readonly waiting: Map<Key, readonly Waiter[]>;
-  /** Keys of this step at which somebody may be served now. */
+  /** The keys whose waiters may have become ready in this step. */
   woken: Key[];
   readonly updates: Map<number, OwnUpdate>;
   readonly reads: Map<number, OwnRead>;
-  /** Updates that clients asked this node for so far. */
+  /** The number of updates that clients have submitted to this node. */
   asked: number;
   readonly taken: Map<NodeId, Taken>;
   copying: Copying | undefined;
-  /** When the timer goes off, by this node's clock; 0: it is not armed. */
+  /** The local time at which the timer fires, or 0 if it is not armed. */
   tickUs: number;
-  /** What it hands out as a source: not part of what is saved. */
+  /** The key listing that this node serves as the source of a state transfer. It is not saved. */
   listing: Listing | undefined;
   readonly counters: Record<Counter, number>;
   out: Effects<CraqMessage, never>;
@@ -86,10 +88,10 @@ export type CraqState<S = unknown> = Replica<Core, S>;
 const COUNTERS = ['reads', 'asked', 'updates', 'resends', 'dropped'] as const;
 type Counter = (typeof COUNTERS)[number];
 
-/** Of a key that has no clean version yet. */
+/** The version of a key that has no clean version yet. */
 export const NOTHING: Held = { version: NEVER, value: null };
 
-/** A node without keys, in no view. */
+/** Creates a node that has no keys and is not in a view. */
 export function newCore(config: Config<CraqTiming>, inc: number): Core {
   return {
     config,
@@ -115,23 +117,22 @@ export function newCore(config: Config<CraqTiming>, inc: number): Core {
   };
 }
 
-/** The clean version of a key. */
 export function cleanOf(s: Core, key: Key): Held {
   return s.store.get(key) ?? NOTHING;
 }
 
-/** The newest version that this node has of a key. */
+/** Returns the newest version of a key on this node, whether clean or dirty. */
 export function newestOf(s: Core, key: Key): Held {
   return s.dirty.get(key)?.updates.at(-1) ?? cleanOf(s, key);
 }
 
-/** Does something once the key is clean up to a version, at the earliest at the end of this step. */
+/** Schedules a task for when the key is clean up to a version, and no earlier than the end of this step. */
 export function awaitClean(s: Core, key: Key, waiter: Waiter): void {
   s.waiting.set(key, [...(s.waiting.get(key) ?? []), waiter]);
   s.woken.push(key);
 }
 
-/** May this node answer and admit requests now? */
+/** Reports whether this node may serve requests: it must be a full member with a valid lease. */
 export function operational(s: Core, nowUs: number = s.nowUs): boolean {
   return s.chain?.full === true && nowUs < s.leaseUntilUs;
 }
@@ -140,7 +141,7 @@ export function answer(s: Core, id: number, result: Result): void {
   s.out.reply(id, result, 0);
 }
 
-/** What a node that cannot serve answers. */
+/** Returns the error for a request that this node cannot serve. */
 export function refusal({ lost, chain }: Core): Result {
   return refusalAt(chain, lost);
 }

@@ -1,4 +1,4 @@
-/** Updates: the head puts them in order, everybody takes them from the one before, and the last makes them clean. */
+/** Updates: the head orders them, each node receives them from its predecessor, and the last node marks them clean. */
 import type { Key, NodeRef, Result } from '../../../base/operation.ts';
 import { type Writing, evaluate } from '../evaluate.ts';
 import type { Clean, Forward, Put, Told } from './messages.ts';
@@ -15,10 +15,10 @@ import {
 } from './state.ts';
 import { type Version, compareVersions, printVersion, type By, type Update } from './version.ts';
 
-/** Longest value that `append` may make. */
+/** The maximum length of a value that `append` may produce. */
 const MAX_VALUE_BYTES = 8 * 1024 * 1024;
 
-/** An update of an own client goes to the head, which may be this node. */
+/** Submits a local client's update to the head, which may be this node. */
 export function bring(s: Core, nth: number, own: OwnUpdate): void {
   const { chain } = s;
   if (chain === undefined) return;
@@ -33,7 +33,7 @@ export function onForward(s: Core, { id, inc }: NodeRef, m: Forward): void {
   if (s.chain?.head === s.self.id) order(s, { id, inc, nth: m.nth, floor: m.floor }, m.command);
 }
 
-/** CQ-2: the head works on the newest version, clean or not. */
+/** CQ-2: the head evaluates an update against the newest version, whether clean or dirty. */
 function order(s: Core, by: By, command: Writing): void {
   const { chain } = s;
   if (chain === undefined || !operational(s) || !isNew(s, by)) return;
@@ -41,7 +41,7 @@ function order(s: Core, by: By, command: Writing): void {
   const latest = newestOf(s, key);
   const { next, result } = evaluate(command, latest.value, MAX_VALUE_BYTES);
   if (next === undefined) {
-    // CQ-3: what it was compared with has to be there for good.
+    // CQ-3: the response must wait until the version that the update read is committed.
     const upTo = s.config.bugs.has('compare-at-once') ? cleanOf(s, key).version : latest.version;
     awaitClean(s, key, { upTo, task: { kind: 'tell', by, result } });
     return;
@@ -51,7 +51,7 @@ function order(s: Core, by: By, command: Writing): void {
   take(s, key, { version, value: next, by, result });
 }
 
-/** CQ-14: each update is carried out once, however often and by how many heads it is asked for. */
+/** CQ-14: each update executes at most once, even if it is retransmitted or the head changes. */
 function isNew(s: Core, by: By): boolean {
   if (s.config.bugs.has('forward-again')) return true;
   const taken = takenOf(s, by);
@@ -64,14 +64,14 @@ function isNew(s: Core, by: By): boolean {
   return false;
 }
 
-/** What was seen of a node's updates, without those that it waits for no more. */
+/** Returns the deduplication record for a node, after discarding updates that it no longer waits for. */
 function takenOf(s: Core, { id, inc, floor }: By): Taken {
   let taken = s.taken.get(id);
   if (taken === undefined || taken.inc < inc) {
     taken = { inc, floor: 0, results: new Map() };
     s.taken.set(id, taken);
   }
-  // Of a life that is over, which asks for nothing any more.
+  // The update is from an earlier incarnation, which no longer waits for any response.
   if (taken.inc > inc) return { inc, floor: Infinity, results: new Map() };
   if (floor > taken.floor) {
     taken.floor = floor;
@@ -80,7 +80,7 @@ function takenOf(s: Core, { id, inc, floor }: By): Taken {
   return taken;
 }
 
-/** Tells whose update it is what came of it, without a version. */
+/** Sends the result of an update that created no version to the node where it originated. */
 export function tell(s: Core, by: By, result: Result): void {
   const { chain } = s;
   if (chain === undefined) return;
@@ -98,7 +98,7 @@ function isOwn({ self }: Core, { id, inc }: By): boolean {
   return id === self.id && inc === self.inc;
 }
 
-/** The client of an own update is told. */
+/** Responds to the local client that submitted the update. */
 function settle(s: Core, nth: number, result: Result): void {
   const own = s.updates.get(nth);
   if (own === undefined) return;
@@ -106,7 +106,7 @@ function settle(s: Core, nth: number, result: Result): void {
   answer(s, own.id, result);
 }
 
-/** CQ-4, CQ-5: a version comes down the chain. */
+/** CQ-4, CQ-5: handles a version that arrives from the predecessor. */
 export function onPut(s: Core, from: NodeRef, m: Put): void {
   const { chain } = s;
   if (chain === undefined || chain.before !== from.id) return;
@@ -117,7 +117,7 @@ export function onPut(s: Core, from: NodeRef, m: Put): void {
   }
   const newest = newestOf(s, m.key).version;
   if (compareVersions(m.version, newest) <= 0) return;
-  // One before it is missing here, and comes again. Who copies may take it: the copy holds the others.
+  // An earlier version is missing and will be retransmitted. A shadow may skip it because the state transfer covers it.
   if (chain.full && m.version.n > newest.n + 1) return;
   takenOf(s, m.by).results.set(m.by.nth, null);
   take(s, m.key, m);
@@ -137,7 +137,7 @@ function take(s: Core, key: Key, { version, value, by, result }: Update): void {
   passOn(s, key, dirty.updates.slice(-1));
 }
 
-/** To the next in the chain; CQ-6: with the last one, which may be a shadow, versions are clean at once. */
+/** Forwards versions to the successor. CQ-6: the last node, which may be a shadow, marks them clean immediately. */
 function passOn(s: Core, key: Key, updates: readonly Update[]): void {
   const { chain } = s;
   if (chain === undefined) return;
@@ -149,7 +149,7 @@ function passOn(s: Core, key: Key, updates: readonly Update[]): void {
   if (chain.after === undefined || alone) makeClean(s, key, newestOf(s, key).version);
 }
 
-/** All dirty versions of a key go to the next one again. */
+/** Retransmits all dirty versions of a key to the successor. */
 export function passAgain(s: Core, key: Key): void {
   const dirty = s.dirty.get(key);
   if (dirty === undefined || s.config.bugs.has('not-sent-again')) return;
@@ -157,7 +157,7 @@ export function passAgain(s: Core, key: Key): void {
   passOn(s, key, dirty.updates);
 }
 
-/** CQ-7 */
+/** CQ-7: marks versions clean when the successor acknowledges them. */
 export function onClean(s: Core, from: NodeRef, { key, version }: Clean): void {
   if (s.chain?.after === from.id) makeClean(s, key, version);
 }

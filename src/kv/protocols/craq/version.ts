@@ -1,23 +1,23 @@
-/** Versions of a key: a number, and the epoch of the head that gave it. No two updates have the same one. */
+/** A version of a key: a number and the epoch of the head that assigned it. Every update has a unique version. */
 import type { Form } from '../../codec/forms.ts';
 import type { Bytes, NodeId, Result } from '../../../base/operation.ts';
 import { VERSION } from '../message-codec.ts';
 
 export interface Version {
-  /** One more than that of the version before. */
+  /** One more than the number of the previous version. */
   readonly n: number;
   readonly epoch: number;
 }
 
-/** Of a key that nobody ever wrote. */
+/** The version of a key that has never been written. */
 export const NEVER: Version = { n: 0, epoch: 0 };
 
-/** Above 0: `a` is the newer one. */
+/** Returns a positive number if `a` is newer than `b`. */
 export function compareVersions(a: Version, b: Version): number {
   return a.n - b.n || a.epoch - b.epoch;
 }
 
-/** `3`; from the second view on `3/2`. */
+/** Formats a version as `3` in the first epoch, and as `3/2` in later ones. */
 export function printVersion({ n, epoch }: Version): string {
   return epoch > 1 ? `${n}/${epoch}` : String(n);
 }
@@ -30,13 +30,15 @@ export const VERSIONED: Form<Version> = {
   read: (r) => ({ n: VERSION.read(r), epoch: r.uint() }),
 };
 
-/** A version that the whole chain has: clean. */
+/** A value and its version. */
 export interface Held {
   readonly version: Version;
   readonly value: Bytes | null;
 }
 
-/** Whose update it is: the `nth` of this life of a node. It waits for none below `floor` any more. */
+/**
+ * The origin of an update: the `nth` update of a node's incarnation, which no longer waits for updates below `floor`.
+ */
 export interface By {
   readonly id: NodeId;
   readonly inc: number;
@@ -44,9 +46,9 @@ export interface By {
   readonly floor: number;
 }
 
-/** A version on its way down the chain: dirty. */
+/** A dirty version that is propagating down the chain. */
 export interface Update extends Held {
   readonly by: By;
-  /** What its client is told once it is clean. */
+  /** The result that the client receives once the version is clean. */
   readonly result: Result;
 }

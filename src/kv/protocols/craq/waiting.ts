@@ -1,4 +1,4 @@
-/** Who waits until a key is clean is served at the end of the step that made it so. */
+/** Runs the tasks that were waiting for a key to become clean, at the end of the step that made it clean. */
 import type { Key } from '../../../base/operation.ts';
 import { answerRead, nameVersion } from './reads.ts';
 import { type Core, type Waiter, cleanOf } from './state.ts';

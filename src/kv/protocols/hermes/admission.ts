@@ -1,4 +1,4 @@
-/** Client requests: what is answered or issued at once, and what has to wait (R-3.1). */
+/** Admission of client requests: each is served or issued immediately, or else queued (R-3.1). */
 import type { Command, Result } from '../../../base/operation.ts';
 import { EXPIRED } from '../in-view.ts';
 import { DONE } from '../results.ts';
@@ -17,7 +17,6 @@ import {
   touch,
 } from './state.ts';
 
-/** A client asks. */
 export function onRequest(s: Core, id: number, command: Command, deadlineUs: number): void {
   if (s.out.quiet !== true)
     s.out.event({ type: 'invoke', key: command.key, op: id, detail: command.f });
@@ -27,7 +26,7 @@ export function onRequest(s: Core, id: number, command: Command, deadlineUs: num
   else onUpdate(s, id, command, deadlineUs);
 }
 
-/** Reads and updates are admitted by a full member with a lease (R-2.3, R-2.5). */
+/** Only a full member with a lease admits reads and updates (R-2.3, R-2.5). */
 function mayAdmit(s: Core, command: Command): boolean {
   const fullMember = s.installed?.full === true;
   if (s.bugs['complete-on-higher-val'] && command.f !== 'get') return fullMember;
@@ -42,7 +41,7 @@ function onRead(s: Core, id: number, command: Command, deadlineUs: number): void
   else wait(s, newRequest(id, command, deadlineUs, rec));
 }
 
-/** A key that was never written is Valid and absent; reading it leaves no trace. */
+/** A key that has never been written is Valid and absent. Reading it does not create a record. */
 function answerAbsent(s: Core, id: number, command: Command): void {
   if (s.out.quiet !== true) {
     const detail = { leaseLeftUs: s.leaseUntilUs - s.nowUs };
@@ -72,8 +71,8 @@ function wait(s: Core, request: Request): void {
 }
 
 /**
- * Issues an update or answers it, if the key's state allows. `clients` are the requests that it
- * stands for; of several writes the last gives the value.
+ * Issues or completes an update if the key's state allows it. `clients` are the requests that the update represents; if
+ * several writes are coalesced, the last one supplies the value.
  */
 export function admit(s: Core, installed: Installed, rec: KeyRec, clients: Request[]): boolean {
   const { command } = clients.at(-1) as Request;
@@ -88,7 +87,7 @@ export function admit(s: Core, installed: Installed, rec: KeyRec, clients: Reque
   return true;
 }
 
-/** Evaluates on the local value, in this step; what writes nothing is a read (R-3.1). */
+/** Evaluates the command on the local value within this step. An update that writes nothing is a read (R-3.1). */
 function readModifyWrite(
   s: Core,
   installed: Installed,
@@ -101,7 +100,8 @@ function readModifyWrite(
     issue(s, installed, rec, { kind: 'rmw', value: next, result, clients });
     return;
   }
-  // Who has no lease is here with the planted bug `complete-on-higher-val` alone, and may write, not read.
+  // A node without a lease gets here only with the injected bug `complete-on-higher-val`, which lets it write but not
+  // read.
   const serving = operational(s);
   for (const client of clients) {
     if (serving) noteRead(s, rec, client.id);

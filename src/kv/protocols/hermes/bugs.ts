@@ -1,6 +1,6 @@
 /**
- * Planted bugs: each switches off one rule of the protocol, at the line that enforces it. The
- * checkers must find every one of them. `zoo` is the number in the table of docs/internals/protocol.md.
+ * The injectable bugs of Hermes. Each disables one rule, at the line that enforces it, and the checkers must detect
+ * every one of them. `zoo` is the number in the bug table of docs/internals/protocol.md.
  */
 import { type BugInfo, WAITS_FOR_EVER } from '../bug-info.ts';
 import type { Config } from '../machine.ts';
@@ -10,8 +10,9 @@ export const HERMES_BUGS = [
   {
     name: 'commit-before-all-acks',
     zoo: 'M1',
-    breaks: 'a coordinator commits when all acknowledgements but one have come (3 nodes or more)',
-    anomaly: 'a stale read at the member that was not waited for',
+    breaks:
+      'a coordinator commits when one acknowledgement is still missing (requires 3 or more nodes)',
+    anomaly: 'a stale read at the member whose acknowledgement was missing',
     smallest: '3 nodes, 1 write: 4 steps',
     explore: '3-w1',
     run: { nemesis: 'messages,partition' },
@@ -19,34 +20,34 @@ export const HERMES_BUGS = [
   {
     name: 'read-while-invalid',
     zoo: 'M2',
-    breaks: 'a read is answered although the key is not Valid',
-    anomaly: 'a value is read, and later the older one again at another node',
+    breaks: 'a read is served although the key is not Valid',
+    anomaly: 'a read returns a new value, and a later read at another node returns the old one',
     smallest: '3 nodes, 1 write: 2 steps',
     explore: '3-w1',
   },
   {
     name: 'epoch-not-checked',
     zoo: 'M4',
-    breaks: 'messages of other epochs and of removed members are not dropped',
-    anomaly: 'an update completes that is ordered below a value already read',
+    breaks: 'messages from other epochs and from removed members are not dropped',
+    anomaly: 'an update completes although it is ordered before a value that was already read',
     smallest: '3 nodes, 2 writes, 1 removal: 12 steps',
     explore: '3-w11-rem1',
-    run: { cannot: 'needs a view change while messages of the old epoch are under way' },
+    run: { cannot: 'requires a view change while messages of the old epoch are in flight' },
   },
   {
     name: 'keep-rmw-acks',
     zoo: 'M6',
-    breaks: 'acknowledgements of a read-modify-write count on after a view change',
-    anomaly: 'two read-modify-writes on one base, one is lost',
+    breaks: 'acknowledgements of a read-modify-write still count after a view change',
+    anomaly: 'two read-modify-writes share a base version, and one is lost',
     smallest: '3 nodes, 2 read-modify-writes, 1 removal: 13 steps',
     explore: '3-r11-rem1',
-    run: { cannot: 'needs a view change in the middle of a read-modify-write' },
+    run: { cannot: 'requires a view change during a read-modify-write' },
   },
   {
     name: 'replay-new-timestamp',
     zoo: 'M7',
-    breaks: 'a replay takes a new timestamp instead of the original one',
-    anomaly: 'an older value comes back over a newer one that had completed',
+    breaks: 'a replay uses a new timestamp instead of the original one',
+    anomaly: 'an older value overwrites a newer, completed write',
     smallest: '2 nodes, 2 writes by one node: 12 steps',
     explore: '2-w2',
     run: { nemesis: 'messages:lose', nodes: 3, concurrency: '20', ops: 6000 },
@@ -54,8 +55,8 @@ export const HERMES_BUGS = [
   {
     name: 'ack-stale-rmw',
     zoo: 'M8',
-    breaks: 'a read-modify-write below the local timestamp is acknowledged, not answered by INV',
-    anomaly: 'two read-modify-writes on one base both succeed: an update is lost',
+    breaks: 'a read-modify-write below the local timestamp receives an ACK instead of an INV',
+    anomaly: 'two read-modify-writes of the same base version both succeed, so an update is lost',
     smallest: '2 nodes, 2 read-modify-writes: 8 steps',
     explore: '2-r11',
     run: { nodes: 3, concurrency: '15', ops: 4000 },
@@ -63,8 +64,9 @@ export const HERMES_BUGS = [
   {
     name: 'published-rmw',
     zoo: 'M9',
-    breaks: 'the sup bit is ignored: the rules for read-modify-writes as published',
-    anomaly: 'a write is read between a read-modify-write and the base on which it was computed',
+    breaks: 'the sup bit is ignored, as in the published rules for read-modify-writes',
+    anomaly:
+      'a read observes a write that is ordered between a read-modify-write and its base version',
     smallest: '2 nodes, 2 writes, 1 read-modify-write, no fault: 12 steps',
     explore: '2-w11-r10',
     run: {
@@ -79,17 +81,17 @@ export const HERMES_BUGS = [
   {
     name: 'abort-at-once',
     zoo: 'M10',
-    breaks: 'a read-modify-write is reported aborted at the first higher INV',
-    anomaly: 'an operation that was reported failed takes effect',
+    breaks: 'a read-modify-write is reported as aborted on the first higher INV',
+    anomaly: 'an operation that was reported as failed takes effect',
     smallest: '3 nodes, 2 read-modify-writes, 2 removals: 9 steps',
     explore: '3-r11-rem2',
-    run: { cannot: 'needs both coordinators removed while a third node replays' },
+    run: { cannot: 'requires both coordinators to be removed while a third node replays' },
   },
   {
     name: 'ack-own-replay',
     zoo: 'M11',
     breaks: 'a coordinator acknowledges the replay of its own pending read-modify-write',
-    anomaly: 'an operation that was reported failed takes effect',
+    anomaly: 'an operation that was reported as failed takes effect',
     smallest: '2 nodes, 2 read-modify-writes: 11 steps',
     explore: '2-r11',
     options: { retry: false },
@@ -111,9 +113,8 @@ export const HERMES_BUGS = [
   {
     name: 'write-plus-one',
     zoo: 'M12',
-    breaks: 'writes add one to the version, like read-modify-writes, instead of two',
-    anomaly:
-      'a completed write is missing: a read-modify-write was computed on the value before it',
+    breaks: 'writes increment the version by one, like read-modify-writes, instead of by two',
+    anomaly: 'a completed write is lost because a read-modify-write used the preceding value',
     smallest: '2 nodes, 1 write by the lower id, 1 read-modify-write by the higher: 8 steps',
     explore: '2-w10-r01',
   },
@@ -121,15 +122,15 @@ export const HERMES_BUGS = [
     name: 'rmw-from-invalid',
     zoo: 'M13',
     breaks: 'a read-modify-write starts on an Invalid key',
-    anomaly: 'it builds on an update that is later reported aborted, or overtaken',
+    anomaly: 'a read-modify-write uses the value of an update that is later aborted or superseded',
     smallest: '2 nodes, 2 read-modify-writes: 7 steps',
     explore: '2-r11',
   },
   {
     name: 'ack-any-timestamp',
     zoo: 'M14',
-    breaks: 'acknowledgements count without comparing their timestamp',
-    anomaly: 'a write completes on acknowledgements of an older one, and is missing at a peer',
+    breaks: 'acknowledgements are counted without checking their timestamp',
+    anomaly: 'a write completes on the acknowledgements of an older one and is missing at a peer',
     smallest: '2 nodes, 2 writes: 7 to 9 steps',
     explore: '2-w2',
     run: { nemesis: 'messages', nodes: 3, concurrency: '10' },
@@ -138,7 +139,7 @@ export const HERMES_BUGS = [
     name: 'replay-drops-flag',
     zoo: 'M15',
     breaks: 'replays and retransmissions of a read-modify-write are sent as writes',
-    anomaly: 'two read-modify-writes on one base both succeed',
+    anomaly: 'two read-modify-writes of the same base version both succeed',
     smallest: '3 nodes, 2 read-modify-writes: 13 steps',
     explore: '3-r11',
     run: {
@@ -153,23 +154,23 @@ export const HERMES_BUGS = [
     name: 'no-tie-break',
     zoo: 'M16',
     breaks: 'timestamps are compared by version only',
-    anomaly: 'replicas hold different values under one version, reads flip between them',
+    anomaly: 'replicas store different values for one version, and reads alternate between them',
     smallest: '2 nodes, 2 writes: 8 steps',
     explore: '2-w11',
   },
   {
     name: 'val-any-timestamp',
     zoo: 'M17',
-    breaks: 'a VAL validates the key whatever its timestamp',
-    anomaly: 'a value is read that is not committed, or was overtaken',
+    breaks: 'a VAL validates the key regardless of its timestamp',
+    anomaly: 'a read returns an uncommitted or superseded value',
     smallest: '2 nodes, 2 writes: 7 steps',
     explore: '2-w11',
   },
   {
     name: 'complete-on-higher-inv',
     zoo: 'M23',
-    breaks: 'an overtaken write is reported done at the higher INV',
-    anomaly: 'a write that nobody else has is reported done: stale reads elsewhere',
+    breaks: 'a superseded write completes as soon as the higher INV arrives',
+    anomaly: 'a write completes although no other node has it, which causes stale reads elsewhere',
     smallest: '3 nodes, 2 writes: 3 steps',
     explore: '3-w11',
     run: {
@@ -185,16 +186,16 @@ export const HERMES_BUGS = [
     name: 'complete-on-higher-val',
     zoo: 'M24',
     breaks:
-      'an overtaken write completes on the VAL of the higher timestamp; updates need no lease',
-    anomaly: 'a completed write is ordered below a value read before it began',
+      'a superseded write completes on the VAL of the higher timestamp, and updates need no lease',
+    anomaly: 'a completed write is ordered before a value that was read before the write began',
     smallest: '3 nodes, 2 writes, 2 removals: 13 steps',
     explore: '3-w11-rem2',
-    run: { cannot: 'needs two nodes removed that do not know it' },
+    run: { cannot: 'requires two removed nodes that are unaware of their removal' },
   },
   {
     name: 'validate-current',
     zoo: 'M25',
-    breaks: 'an overtaken write that completes validates the timestamp that overtook it',
+    breaks: 'a superseded write validates the superseding timestamp when it completes',
     anomaly: 'a value is read before all members have it',
     smallest: '3 nodes, 2 writes: 9 steps',
     explore: '3-w11',
@@ -203,7 +204,8 @@ export const HERMES_BUGS = [
   {
     name: 'o3-one-ack-too-few',
     zoo: 'M26',
-    breaks: 'with o3 a follower validates one acknowledgement too early (3 nodes or more)',
+    breaks:
+      'with o3, a follower validates while one acknowledgement is missing (requires 3 or more nodes)',
     anomaly: 'a stale read at the member that was not yet invalidated',
     smallest: '3 nodes, 1 write: 3 steps',
     explore: '3-w1',
@@ -220,8 +222,8 @@ export const HERMES_BUGS = [
   {
     name: 'o3-validates-rmw',
     zoo: 'M27',
-    breaks: 'with o3 followers validate read-modify-writes too',
-    anomaly: 'a read-modify-write is read, and then reported aborted',
+    breaks: 'with o3, followers also validate read-modify-writes',
+    anomaly: 'a read-modify-write is read and then reported as aborted',
     smallest: '2 nodes, 1 read-modify-write, 1 write: 6 steps',
     explore: '2-w01-r10',
     options: { o3: true, retry: false },
@@ -231,8 +233,8 @@ export const HERMES_BUGS = [
     name: 'node-wide-version',
     zoo: 'M29',
     breaks:
-      'new timestamps go on from the last INV that was seen, of whatever key, not from those of the key',
-    anomaly: 'a new write stands below an older one of its key, and is lost',
+      'new timestamps are derived from the last INV of any key instead of from the key itself',
+    anomaly: 'a new write is ordered before an older write to the same key and is lost',
     smallest: '2 nodes, 2 keys, 1 old INV',
     explore: '2-w12',
     run: { workload: 'register', nodes: 2, concurrency: '10', ops: 6000 },
@@ -240,8 +242,8 @@ export const HERMES_BUGS = [
   {
     name: 'reject-overtaken',
     zoo: 'M30',
-    breaks: 'a write that is overtaken by a higher INV is reported failed',
-    anomaly: 'a value that was reported failed is read',
+    breaks: 'a write that is superseded by a higher INV is reported as failed',
+    anomaly: 'a read returns the value of a write that was reported as failed',
     smallest: '3 nodes, 2 writes, 1 removal',
     explore: '3-w11-rem1',
     sim: {
@@ -265,38 +267,39 @@ export const HERMES_BUGS = [
   {
     name: 'val-own-ignored',
     zoo: 'M35',
-    breaks: 'an overtaken write ignores the VAL of its own timestamp',
-    anomaly: 'no wrong value: the key is stuck and its requests time out',
-    smallest: '3 nodes, 2 writes, 1 removal: nothing moves any more',
+    breaks: 'a superseded write ignores the VAL of its own timestamp',
+    anomaly: 'no incorrect value, but the key is blocked and its requests time out',
+    smallest: '3 nodes, 2 writes, 1 removal: no further progress',
     explore: WAITS_FOR_EVER,
-    run: { cannot: 'needs a view change; without one the key heals' },
+    run: { cannot: 'requires a view change; without one, the key recovers' },
   },
   {
     name: 'no-help',
     zoo: 'M36',
-    breaks: 'an Invalid node does not tell the sender of a stale, repeated INV about the newer one',
-    anomaly: 'no wrong value: a reader waits for ever',
-    smallest: '3 nodes, 2 writes, 1 removal: nothing moves any more',
+    breaks:
+      'an Invalid node does not send its newer update in response to a stale, retransmitted INV',
+    anomaly: 'no incorrect value, but a read blocks forever',
+    smallest: '3 nodes, 2 writes, 1 removal: no further progress',
     explore: WAITS_FOR_EVER,
-    run: { cannot: 'needs a view change that removes the coordinator of the newer update' },
+    run: { cannot: 'requires a view change that removes the coordinator of the newer update' },
   },
   {
     name: 'doomed-not-waiting',
     zoo: 'M37',
-    breaks: 'a read-modify-write whose fate is open does not make its key be replayed',
-    anomaly: 'no wrong value: the request waits until its deadline',
-    smallest: '2 nodes, 2 read-modify-writes, 1 lost VAL: nothing moves any more',
+    breaks: 'a read-modify-write with an undecided outcome does not trigger a replay of its key',
+    anomaly: 'no incorrect value, but the request blocks until its deadline',
+    smallest: '2 nodes, 2 read-modify-writes, 1 lost VAL: no further progress',
     explore: WAITS_FOR_EVER,
-    run: { cannot: 'ends as an unknown operation, which any history allows' },
+    run: { cannot: 'the result is an indeterminate operation, which any history allows' },
   },
 ] as const satisfies readonly BugInfo[];
 
 export type HermesBug = (typeof HERMES_BUGS | typeof MEMBERSHIP_BUGS)[number]['name'];
 
-/** Which bugs are on. */
+/** Whether each bug is enabled. */
 export type HermesBugs = Readonly<Record<HermesBug, boolean>>;
 
-/** The bugs of a configuration; those of other protocols are ignored. */
+/** Returns the bugs that a configuration enables, ignoring those of other protocols. */
 export function bugsOf(config: Config): HermesBugs {
   const all = [...HERMES_BUGS, ...MEMBERSHIP_BUGS];
   const entries = all.map(({ name }) => [name, config.bugs.has(name)]);

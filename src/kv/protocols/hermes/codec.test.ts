@@ -50,7 +50,7 @@ function encode(m: HermesMessage): { kind: number; bytes: Buffer } {
   return { kind, bytes: Buffer.from(w.view()) };
 }
 
-test('every message is read back as it was, from the frame kind that its name stands at', () => {
+test('round-trips every message under the frame kind that corresponds to its name', () => {
   fc.assert(
     fc.property(message, (m) => {
       const { kind, bytes } = encode(m);
@@ -60,7 +60,7 @@ test('every message is read back as it was, from the frame kind that its name st
   );
 });
 
-test('a value is a copy: the buffer of the link may be used again', () => {
+test('copies values so that the receive buffer can be reused', () => {
   const ts = { v: 2, c: 0, g: 1 };
   const inv = { kind: 'INV', key: 'k', epoch: 1, ts, rmw: false, re: false } as const;
   const { kind, bytes } = encode({ ...inv, value: Buffer.from('abc') });
@@ -69,7 +69,7 @@ test('a value is a copy: the buffer of the link may be used again', () => {
   expect(decoded).toMatchObject({ value: Buffer.from('abc') });
 });
 
-test('a message cut short, or with something behind it, is none', () => {
+test('rejects a truncated message or one with trailing bytes', () => {
   fc.assert(
     fc.property(message, fc.nat(), (m, cut) => {
       const { kind, bytes } = encode(m);
@@ -81,7 +81,7 @@ test('a message cut short, or with something behind it, is none', () => {
   );
 });
 
-test('garbage is a message or undefined, and never throws; what is read is written the same', () => {
+test('never throws on random bytes, and re-encodes whatever it decodes identically', () => {
   fc.assert(
     fc.property(fc.integer({ min: 16, max: 19 }), fc.uint8Array(), (kind, bytes) => {
       const m = hermesCodec.decode(kind, new Reader(bytes));
@@ -92,7 +92,7 @@ test('garbage is a message or undefined, and never throws; what is read is writt
   );
 });
 
-test('unknown flags, kinds, and versions that leave the exact integers are refused', () => {
+test('rejects unknown flags, unknown kinds and versions beyond the safe integer range', () => {
   const ts = { v: 2, c: 0, g: 1 };
   const inv = encode({ kind: 'INV', key: 'k', epoch: 1, ts, rmw: true, re: true, value: null });
   inv.bytes[inv.bytes.length - 2] = 4;

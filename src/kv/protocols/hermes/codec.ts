@@ -1,6 +1,6 @@
 /**
- * Hermes messages as bytes: `key | epoch | v | c | g`, then what the kind adds. Kinds are frame
- * kinds from 16 on. Whatever a peer sends is a message or `undefined`; nothing throws.
+ * The binary format of Hermes messages: `key | epoch | v | c | g`, followed by the fields of the kind. Frame kinds
+ * start at 16. Decoding never throws; it returns `undefined` for invalid input.
  */
 import type { Reader, Writer } from '../../../base/bytes.ts';
 import { BOOL, type Form, LATIN1, UINT, list, nullable, struct } from '../../codec/forms.ts';
@@ -61,7 +61,7 @@ function writeHead(w: Writer, m: KeyMessage): void {
   TS.write(w, m.ts);
 }
 
-/** Written for every message: a codec by hand is faster than a `struct`. */
+/** This codec runs for every message, so it is written by hand, which is faster than `struct`. */
 export const TS: Form<Ts> = {
   write(w, { v, c, g }) {
     w.uint(v);

@@ -1,4 +1,4 @@
-/** What Hermes and its data path alone say of themselves in the same words. */
+/** The protocol properties that Hermes and its standalone data path share. */
 import { LINEARIZABLE } from '../../../base/mode.ts';
 import type { Key } from '../../../base/operation.ts';
 import type { Protocol } from '../protocol.ts';
@@ -23,7 +23,7 @@ export const COMMON = {
   peek: (s: CoreHolder, key: string) => peekCore(s.core, key),
 } satisfies Partial<Protocol>;
 
-/** What a node holds of a key, for the divergence check and for people. */
+/** Returns a node's state for a key, for the divergence check and for display. */
 export function peekCore(s: Core, key: Key): ReturnType<Protocol['peek']> {
   const rec = s.keys.get(key);
   if (rec !== undefined) return { value: rec.value, ts: printTs(rec.ts), state: stateName(rec) };

@@ -1,16 +1,16 @@
-/** Small worlds of Hermes that were explored to their end, and how many states each has. */
+/** The small Hermes configurations that have been explored exhaustively, with their state counts. */
 
 export interface Row {
   readonly name: string;
-  /** Distinct states of the model of the rules that the protocol was designed with. */
+  /** The number of distinct states in the abstract model that was used to design the protocol's rules. */
   readonly rules: number;
-  /** Distinct states of ours; absent: not explored to the end yet. */
+  /** The number of distinct states of this implementation, if it has been explored exhaustively. */
   readonly states?: number;
 }
 
 /**
- * The table of configurations (docs/internals/protocol.md has the rules that they cover). The model of the rules
- * had one key and other ghosts, knew no repeated INVs, and left no states out: an order of magnitude.
+ * The explored configurations; docs/internals/protocol.md lists the rules that they cover. The abstract model had one key,
+ * different ghost state, no retransmitted INVs and no reduction, so its counts are comparable only in magnitude.
  */
 export const ROWS: readonly Row[] = [
   { name: '2-w11', rules: 557, states: 164 },

@@ -1,6 +1,6 @@
 /**
- * The coordinator of an update (paper §3.2): issue, count acknowledgements, complete,
- * send again. Replays use the same path with the original timestamp.
+ * The coordinator of an update (§3.2 of the paper) issues it, counts acknowledgements, retransmits and completes it.
+ * Replays follow the same path with the original timestamp.
  */
 import type { Bytes, NodeId, NodeRef, Result } from '../../../base/operation.ts';
 import { DONE } from '../results.ts';
@@ -19,7 +19,7 @@ import {
 } from './state.ts';
 import { type Ts, virtualId } from './timestamp.ts';
 
-/** What is to be written, and for whom. */
+/** A value to write, and the requests that wait for it. */
 export interface Update {
   readonly kind: 'write' | 'rmw';
   readonly value: Bytes | null;
@@ -27,7 +27,7 @@ export interface Update {
   readonly clients: Request[];
 }
 
-/** Issues an own update with a new timestamp (R-1.1, R-3.2). */
+/** Issues a local update with a new timestamp (R-1.1, R-3.2). */
 export function issue(s: Core, installed: Installed, rec: KeyRec, update: Update): void {
   const rmw = update.kind === 'rmw';
   const base = rec.ts;
@@ -46,13 +46,13 @@ export function issue(s: Core, installed: Installed, rec: KeyRec, update: Update
   begin(s, installed, rec, newPend(s, update, ts, rmw, false));
 }
 
-/** Replays the update that the key holds: same timestamp, same value, same flag. */
+/** Replays the key's current update with its original timestamp, value and RMW flag. */
 export function replay(s: Core, installed: Installed, rec: KeyRec, eager: boolean): void {
   s.counters.replays++;
   const of = rec.ts;
   const ts = s.bugs['replay-new-timestamp'] ? newTs(s, installed, of, 2) : of;
   if (s.out.quiet !== true) note(s, 'replay', rec, ts, undefined, { of, ts });
-  // With the planted bug `complete-on-higher-val` an overtaken write completes with what overtook it.
+  // With the injected bug `complete-on-higher-val`, a superseded write completes together with the superseding update.
   const clients = rec.pend?.clients ?? [];
   if (rec.pend !== undefined) giveUp(s, rec);
   const update: Job = { kind: 'replay', value: rec.value, result: DONE, clients };
@@ -94,7 +94,7 @@ function begin(s: Core, installed: Installed, rec: KeyRec, pend: Pend): void {
   waitForAcks(s, installed, rec, pend);
 }
 
-/** Arms the retransmission, or completes at once where nobody else has to answer. */
+/** Arms the retransmission timer, or completes the update if no acknowledgements are missing. */
 function waitForAcks(s: Core, installed: Installed, rec: KeyRec, pend: Pend): void {
   if (missing(installed, pend) === 0) {
     complete(s, installed, rec, pend);
@@ -121,14 +121,14 @@ function invOf(s: Core, installed: Installed, rec: KeyRec, pend: Pend, re: boole
   };
 }
 
-/** How many members have not acknowledged. */
+/** Returns the number of members that have not acknowledged the update. */
 function missing(installed: Installed, pend: Pend): number {
   const low = installed.othersLow & ~pend.ackedLow;
   const high = installed.othersHigh & ~pend.ackedHigh;
   return low === 0 && high === 0 ? 0 : ones(low) + ones(high);
 }
 
-/** How many bits are set. */
+/** Returns the number of set bits. */
 export function ones(word: number): number {
   let count = 0;
   for (let rest = word; rest !== 0; rest &= rest - 1) count++;
@@ -139,7 +139,6 @@ function acknowledged(pend: Pend, id: NodeId): boolean {
   return ((id < 32 ? pend.ackedLow : pend.ackedHigh) & (1 << id)) !== 0;
 }
 
-/** An acknowledgement came. */
 export function onAck(s: Core, installed: Installed, from: NodeRef, m: Ack, rec: KeyRec): void {
   const pend = rec.pend;
   if (pend === undefined) return;
@@ -147,7 +146,7 @@ export function onAck(s: Core, installed: Installed, from: NodeRef, m: Ack, rec:
   countAck(s, installed, rec, pend, from.id, m.sup);
 }
 
-/** Counts one member's acknowledgement, once, and completes with the last (R-5.4). */
+/** Counts a member's acknowledgement once, and completes the update on the last one (R-5.4). */
 export function countAck(
   s: Core,
   installed: Installed,
@@ -164,17 +163,17 @@ export function countAck(
     complete(s, installed, rec, pend);
 }
 
-/** All members acknowledged: the update took effect. */
+/** Completes an update that all members have acknowledged. */
 function complete(s: Core, installed: Installed, rec: KeyRec, pend: Pend): void {
   const current = s.compare(pend.ts, rec.ts) === 0;
   if (pend.resent === 0 && s.nowUs > pend.sentUs) observeRoundTrip(s, s.nowUs - pend.sentUs);
   if (!current) {
     become(s, rec, rec.state, undefined);
-    // O1: the key belongs to a higher timestamp already.
+    // O1: the key already has a higher timestamp, so the VAL can be omitted.
     if (!s.options.o1 && !pend.sup) sendVal(s, installed, rec, pend.ts);
     if (s.bugs['validate-current']) validate(s, installed, rec);
   } else if (pend.sup) {
-    // R-2.6: some member never passed through it, so nobody may read it or build on it.
+    // R-2.6: some member never held this timestamp, so it must not be read or used as a base version.
     become(s, rec, 'I', undefined);
   } else {
     become(s, rec, 'V', undefined);
@@ -187,7 +186,7 @@ function complete(s: Core, installed: Installed, rec: KeyRec, pend: Pend): void 
   finish(s, rec, pend);
 }
 
-/** The planted bug `validate-current`. */
+/** Used only by the injected bug `validate-current`. */
 function validate(s: Core, installed: Installed, rec: KeyRec): void {
   become(s, rec, 'V', undefined);
   note(s, 'validate', rec);
@@ -198,7 +197,7 @@ function sendVal(s: Core, installed: Installed, rec: KeyRec, ts: Ts): void {
   sendOthers(s, installed, { kind: 'VAL', key: rec.key, epoch: installed.view.epoch, ts });
 }
 
-/** A pending update is known to have taken effect: tells its clients. `rec.pend` is cleared. */
+/** Responds to the clients of an update that has taken effect. `rec.pend` must already be cleared. */
 export function finish(s: Core, rec: KeyRec, pend: Pend): void {
   s.out.cancelTimer(retransmitTimer(rec));
   if (s.out.quiet !== true) {
@@ -209,7 +208,7 @@ export function finish(s: Core, rec: KeyRec, pend: Pend): void {
   touch(s, rec);
 }
 
-/** A pending update is given up: it was overtaken and is not waited for here. */
+/** Stops retransmitting a pending update that has been superseded. */
 export function giveUp(s: Core, rec: KeyRec): void {
   s.out.cancelTimer(retransmitTimer(rec));
 }
@@ -218,13 +217,13 @@ function observeRoundTrip(s: Core, us: number): void {
   s.roundTripUs += Math.trunc((us - s.roundTripUs) / 8);
 }
 
-/** Timer `retransmit`: INV again, to those that have not answered (X4). */
+/** Handles the `retransmit` timer by resending the INV to members that have not acknowledged it (X4). */
 export function retransmit(s: Core, installed: Installed, rec: KeyRec): void {
   const pend = rec.pend;
   if (pend === undefined) return;
   pend.resent++;
   const inv = invOf(s, installed, rec, pend, true);
-  // R-3.5: the coordinator of a read-modify-write is silent towards those who replay it.
+  // R-3.5: the coordinator of a read-modify-write ignores replays of it, so its silence is no reason for suspicion.
   const suspicious = pend.resent > s.options.suspectAfter && !(pend.kind === 'replay' && pend.rmw);
   for (const id of installed.others) {
     const silent = !acknowledged(pend, id);
@@ -241,7 +240,7 @@ function suspect(s: Core, ref: NodeRef): void {
   s.hints.suspect(ref);
 }
 
-/** A new view: acknowledgements start anew, from its members alone (R-5.3, R-3.6). */
+/** Restarts the collection of acknowledgements after a view change, from the new members only (R-5.3, R-3.6). */
 export function restart(s: Core, installed: Installed, rec: KeyRec, pend: Pend): void {
   pend.resent = 0;
   if (!(pend.kind === 'rmw' && s.bugs['keep-rmw-acks'])) {

@@ -1,6 +1,6 @@
 /**
- * The data path as a machine of its own: one input, the rule for it, then the keys that changed are
- * settled. Membership reaches it through `install` and `leaseUntilUs` only.
+ * The Hermes data path as a state machine. Each step applies the rule for one input and then settles the keys that
+ * changed. The membership service affects it only through `install` and `leaseUntilUs`.
  */
 import type { HermesTiming } from './timing.ts';
 import { random } from '../../../base/random.ts';
@@ -28,7 +28,7 @@ import {
 import { ZERO, compareTs, compareVersions } from './timestamp.ts';
 import { TRANSFER_TIMER, onChunk, onChunkRequest, onTransferTimer } from './transfer.ts';
 
-/** A node without keys, in no view. */
+/** Creates a node that has no keys and is not in a view. */
 export function newCore(config: Config<HermesTiming>, incarnation: number): Core {
   const bugs = bugsOf(config);
   return {
@@ -62,7 +62,7 @@ export function newCore(config: Config<HermesTiming>, incarnation: number): Core
   };
 }
 
-/** What each kind of message does here. `from`: a member of the installed view. */
+/** Dispatches a message. `from` must be a member of the installed view. */
 function handle(s: Core, installed: Installed, from: NodeRef, m: HermesMessage): void {
   switch (m.kind) {
     case 'INV':
@@ -86,7 +86,7 @@ function handle(s: Core, installed: Installed, from: NodeRef, m: HermesMessage):
   }
 }
 
-/** O3: the acknowledgement may come before the INV that it answers (R-8.1). */
+/** O3: an acknowledgement may arrive before the corresponding INV (R-8.1). */
 function early(
   s: Core,
   installed: Installed,
@@ -97,7 +97,7 @@ function early(
   if (isEarly(s, false)) witness(s, installed, known ?? recordOf(s, m.key), m.ts, from.id);
 }
 
-/** A message of a peer: dropped unless it speaks of the installed view and comes from it (R-2.1). */
+/** Handles a peer's message, or drops it unless both its epoch and its sender belong to the installed view (R-2.1). */
 export function onMessage(s: Core, from: NodeRef, m: HermesMessage): void {
   const { installed } = s;
   const sender = installed === undefined ? undefined : senderOf(s, installed, from, m);
@@ -118,7 +118,7 @@ function senderOf(
   return anyEpoch ? from : undefined;
 }
 
-/** A timer of the data path went off. Unknown ones, of keys that are gone, do nothing. */
+/** Handles a data path timer. Timers for keys that no longer exist are ignored. */
 export function onTimer(s: Core, timer: string): void {
   if (timer === 'deadline') {
     onDeadline(s);

@@ -1,6 +1,6 @@
 /**
- * The data path of Hermes alone, on a membership that does as it is told: all nodes of the start are members
- * for good, unless an admin command installs another view.
+ * The Hermes data path with scripted membership. The initial members remain members unless an admin command installs
+ * another view.
  */
 import type { Protocol } from '../protocol.ts';
 import { replicaOf } from '../replica.ts';
@@ -24,7 +24,7 @@ export const hermesDataPath: Protocol<
   ...COMMON,
   name: 'hermes-fixed',
   revision: 1,
-  about: 'the data path of hermes alone',
+  about: 'the data path of hermes, without membership',
   machine: replicaOf(HERMES_DATA, scriptedMembership),
   messages: hermesCodec,
   records: { encode() {}, decode: () => undefined },

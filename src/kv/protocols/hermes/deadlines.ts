@@ -1,9 +1,8 @@
 /**
- * Deadlines of requests, and clients that leave.
+ * Request deadlines and client disconnections.
  *
- * Requests that were not answered at once stand in one list by deadline, and one timer is armed for
- * its head. It is set again when it goes off, not when the head is answered: in the usual case no
- * request costs a timer.
+ * Pending requests are kept in one list ordered by deadline, with a single timer for its head. The timer is rearmed
+ * when it fires rather than when the head completes, so most requests never touch it.
  */
 import { EXPIRED } from '../in-view.ts';
 import { failure } from '../results.ts';
@@ -13,7 +12,7 @@ import { type Core, type Request, touch } from './state.ts';
 
 const TIMER = 'deadline';
 
-/** Keeps a request until it is answered. */
+/** Tracks a request until it completes. */
 export function track(s: Core, request: Request): void {
   compact(s);
   let at = s.open.length;
@@ -24,7 +23,7 @@ export function track(s: Core, request: Request): void {
   if (s.deadlineArmedUs === 0 || request.deadlineUs < s.deadlineArmedUs) arm(s, request.deadlineUs);
 }
 
-/** Drops answered requests once they are the greater part: constant cost per request. */
+/** Removes completed requests once they make up half of the list, which takes amortized constant time. */
 function compact(s: Core): void {
   if (s.openDone < 64 || s.openDone * 2 < s.open.length) return;
   s.open = s.open.filter((request) => request.phase !== 'done');
@@ -36,7 +35,7 @@ function arm(s: Core, atUs: number): void {
   s.out.setTimer(TIMER, Math.max(1, atUs - s.nowUs));
 }
 
-/** Timer `deadline`: tells those whose time is over, and waits for the next. */
+/** Handles the `deadline` timer: fails expired requests and rearms the timer for the next one. */
 export function onDeadline(s: Core): void {
   s.deadlineArmedUs = 0;
   for (const request of s.open) {
@@ -49,7 +48,7 @@ export function onDeadline(s: Core): void {
   }
 }
 
-/** Was no INV issued since it last failed for certain? Then it definitely did not happen. */
+/** Fails a request. The failure is definite if no INV was issued since its last definite abort. */
 function expire(s: Core, request: Request): void {
   const definite = detach(s, request);
   s.counters[definite ? 'expired' : 'unknown']++;
@@ -62,7 +61,7 @@ function expire(s: Core, request: Request): void {
   );
 }
 
-/** The client of a request left: nobody is told, and what is not issued is dropped. */
+/** Forgets the request of a disconnected client, and drops it if it has not been issued. */
 export function onGone(s: Core, id: number): void {
   const request = s.open.find((open) => open.id === id && open.phase !== 'done');
   if (request === undefined) return;
@@ -71,8 +70,8 @@ export function onGone(s: Core, id: number): void {
 }
 
 /**
- * Takes a request out of wherever it stands. An update that is out goes on without a client; if it
- * is doomed, or will be, it is dropped and never retried (R-3.4). True: no INV of it is out.
+ * Removes a request from its queue or pending update. An issued update continues without a client; if it is or becomes
+ * doomed, it is dropped and never retried (R-3.4). Returns true if none of its INVs is outstanding.
  */
 export function detach(s: Core, request: Request): boolean {
   const { rec } = request;

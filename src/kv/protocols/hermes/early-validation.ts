@@ -1,7 +1,7 @@
 /**
- * O3: followers send their acknowledgements to all, and each validates a write by itself when every
- * other member is known to have passed through it (paper §3.3; R-8.1, R-8.2). Read-modify-writes
- * keep their VAL: a follower may not expose one before its coordinator knows (R-8.3).
+ * O3: followers broadcast their acknowledgements, and each validates a write locally once every other member is known
+ * to have held its timestamp (§3.3 of the paper; R-8.1, R-8.2). Read-modify-writes still need a VAL, because a follower
+ * must not expose one before its coordinator knows the outcome (R-8.3).
  */
 import type { NodeId } from '../../../base/operation.ts';
 import { note } from './answers.ts';
@@ -9,14 +9,14 @@ import { ones } from './coordinator.ts';
 import { type Core, type Installed, type KeyRec, type Tally, become, touch } from './state.ts';
 import type { Ts } from './timestamp.ts';
 
-/** Does the update travel by O3? */
+/** Reports whether O3 applies to the update. */
 export function isEarly(s: Core, rmw: boolean): boolean {
   return s.options.o3 && (!rmw || s.bugs['o3-validates-rmw']);
 }
 
 /**
- * Member `id` has passed through `ts` in this epoch: it acknowledged without `sup`, or sent an INV
- * of it. May come before this node knows the update. One timestamp per key is kept, the highest.
+ * Records that member `id` held `ts` in this epoch, because it acknowledged it without `sup` or sent an INV for it.
+ * This may happen before the update itself arrives. Only the highest timestamp of each key is tracked.
  */
 export function witness(s: Core, installed: Installed, rec: KeyRec, ts: Ts, id: NodeId): void {
   const order = s.compare(ts, rec.ts);

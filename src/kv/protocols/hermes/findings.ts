@@ -1,23 +1,23 @@
 /**
- * Where the protocol as published goes wrong, and the rule that mends it here (docs/reference/findings.md). Each
- * finding is one or two planted bugs; all of them together are the published protocol.
+ * The bugs in the published protocol and the rules that fix them here (docs/reference/findings.md). Each finding corresponds to
+ * one or two injectable bugs; enabling all of them yields the published protocol.
  */
 import type { HermesBug } from './bugs.ts';
 
 export interface Finding {
-  /** `F1` to `F7`, as docs/internals/protocol.md has them. */
+  /** `F1` to `F7`, as in docs/internals/protocol.md. */
   readonly id: string;
-  /** Switches that bring the published rule back. */
+  /** The bugs that restore the published rule. */
   readonly bugs: readonly HermesBug[];
-  /** Our rule. */
+  /** The corrected rule. */
   readonly rule: string;
-  /** The named trace that shows it. */
+  /** The named trace that demonstrates the finding. */
   readonly trace: string;
 }
 
 export const FINDINGS: readonly Finding[] = [
   { id: 'F1', bugs: ['published-rmw'], rule: 'R-2.6', trace: 'G3' },
-  // Two halves of one rule: an abort is definite, and decided in one place.
+  // These bugs break the two halves of one rule: an abort is definite, and only the coordinator decides it.
   { id: 'F2', bugs: ['abort-at-once', 'ack-own-replay'], rule: 'R-3.4, R-3.5', trace: 'G5' },
   { id: 'F3', bugs: ['complete-on-higher-val'], rule: 'R-2.5', trace: 'G8' },
   { id: 'F4', bugs: ['o3-validates-rmw'], rule: 'R-8.3', trace: 'F4' },
@@ -26,5 +26,5 @@ export const FINDINGS: readonly Finding[] = [
   { id: 'F7', bugs: ['keep-entries'], rule: 'R-5.2, R-7.2', trace: 'F7' },
 ];
 
-/** The published protocol, as the bugs that are not planted in ours (`--rules published`). */
+/** The bugs that `--rules published` injects to obtain the published protocol. */
 export const PUBLISHED: readonly HermesBug[] = FINDINGS.flatMap(({ bugs }) => bugs);

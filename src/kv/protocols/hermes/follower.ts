@@ -1,4 +1,4 @@
-/** What a member does with the INVs and VALs of others (paper §3.2). */
+/** How a follower handles INV and VAL messages (§3.2 of the paper). */
 import type { NodeRef } from '../../../base/operation.ts';
 import { failure } from '../results.ts';
 import { answer, note } from './answers.ts';
@@ -18,20 +18,19 @@ import {
   waitingOf,
 } from './state.ts';
 
-/** An INV came. */
 export function onInv(s: Core, installed: Installed, from: NodeRef, m: Inv, rec: KeyRec): void {
   const order = s.compare(m.ts, rec.ts);
   if (order > 0) adopt(s, installed, from, m, rec);
   else if (order === 0) again(s, installed, from, m, rec);
   else stale(s, installed, from, m, rec);
   if (s.options.o3 && order >= 0) witness(s, installed, rec, m.ts, from.id);
-  // X2: who invalidates with a higher timestamp has seen, or will never pass through, the lower.
+  // X2: a node that sends an INV with a higher timestamp has either held the lower one or never will.
   const pend = rec.pend;
   if (s.options.x2 && pend?.kind === 'write' && s.compare(m.ts, pend.ts) > 0)
     countAck(s, installed, rec, pend, from.id, true);
 }
 
-/** A newer update: take it over, invalid until it is known to be everywhere. */
+/** Adopts a newer update. The key stays Invalid until all members are known to have it. */
 function adopt(s: Core, installed: Installed, from: NodeRef, m: Inv, rec: KeyRec): void {
   const overtaken = rec.pend;
   s.counters.adopted++;
@@ -48,15 +47,18 @@ function adopt(s: Core, installed: Installed, from: NodeRef, m: Inv, rec: KeyRec
 }
 
 /**
- * What of an overtaken update goes on: a write. With the planted bug `complete-on-higher-val` a replay may
- * have an overtaken write's clients to answer; then it does too.
+ * Returns the superseded update if it stays pending, which only a write does. With the injected bug
+ * `complete-on-higher-val`, so does a replay that has inherited the clients of a superseded write.
  */
 function stillOpen(pend: Pend | undefined): Pend | undefined {
   if (pend?.kind === 'replay' && pend.clients.length > 0) return { ...pend, kind: 'write' };
   return pend?.kind === 'write' ? pend : undefined;
 }
 
-/** A write goes on (T), a replay is dropped, a read-modify-write is doomed (R-3.4). */
+/**
+ * Handles a superseded update: a write continues (state T), a replay is dropped, and a read-modify-write is doomed
+ * (R-3.4).
+ */
 function overtake(s: Core, rec: KeyRec, pend: Pend): void {
   if (pend.kind === 'write') {
     if (s.bugs['complete-on-higher-inv']) abandon(s, rec, pend, () => finish(s, rec, pend));
@@ -76,7 +78,7 @@ function overtake(s: Core, rec: KeyRec, pend: Pend): void {
   waitingOf(rec).doomed = { ts: pend.ts, request: client };
 }
 
-/** Planted bugs only: the pending write ends here and now. */
+/** Ends the pending write immediately. Only injected bugs use this. */
 function abandon(s: Core, rec: KeyRec, pend: Pend, tell: () => void): void {
   if (rec.pend !== pend) return;
   become(s, rec, rec.state, undefined);
@@ -88,9 +90,9 @@ function rejectAll(s: Core, pend: Pend): void {
   for (const client of pend.clients) answer(s, client, failure('ABORTED', 'overtaken'));
 }
 
-/** The update that this node holds already: a repetition, or somebody replays it. */
+/** Handles an INV for the current timestamp, which is a retransmission or a replay. */
 function again(s: Core, installed: Installed, from: NodeRef, m: Inv, rec: KeyRec): void {
-  // R-3.5: whether an own read-modify-write commits is decided here and nowhere else.
+  // R-3.5: only the coordinator decides whether its read-modify-write commits.
   const own = rec.pend?.kind === 'rmw' && s.compare(rec.pend.ts, m.ts) === 0;
   if (own && !s.bugs['ack-own-replay']) return;
   rec.lastWriter = from;
@@ -103,10 +105,10 @@ function again(s: Core, installed: Installed, from: NodeRef, m: Inv, rec: KeyRec
   restartReplayTimer(s, rec);
 }
 
-/** An update that this node has gone past. */
+/** Handles an INV whose timestamp is lower than the local one. */
 function stale(s: Core, installed: Installed, from: NodeRef, m: Inv, rec: KeyRec): void {
   if (m.rmw && !s.bugs['ack-stale-rmw']) {
-    // R-3.3: of two read-modify-writes on one base, the lower must not get this acknowledgement.
+    // R-3.3: of two read-modify-writes with the same base version, the lower one must not be acknowledged.
     sendOwn(s, installed, from, rec);
     return;
   }
@@ -126,7 +128,7 @@ function acknowledge(s: Core, installed: Installed, from: NodeRef, m: Inv, sup: 
   else s.out.send(from.id, ack, 0);
 }
 
-/** Answers a stale INV with what this node holds. */
+/** Responds to a stale INV with an INV for the local version. */
 function sendOwn(s: Core, installed: Installed, to: NodeRef, rec: KeyRec): void {
   const rmw = rec.rmw && !s.bugs['replay-drops-flag'];
   const { key, ts, value } = rec;
@@ -134,21 +136,20 @@ function sendOwn(s: Core, installed: Installed, to: NodeRef, rec: KeyRec): void 
   s.out.send(to.id, { kind: 'INV', key, epoch, ts, rmw, value, re: false }, 0);
 }
 
-/** A VAL came. */
 export function onVal(s: Core, m: Val, rec: KeyRec): void {
   const pend = rec.pend;
   if (s.compare(m.ts, rec.ts) === 0 || s.bugs['val-any-timestamp']) {
     if (rec.state !== 'V') validated(s, rec, pend);
     return;
   }
-  // Needed with X3: a Valid peer answers VAL instead of ACK, for ever.
+  // X3 requires this, because a Valid peer always responds with VAL instead of ACK.
   const own = pend?.kind === 'write' && s.compare(m.ts, pend.ts) === 0;
   if (!own || s.bugs['val-own-ignored']) return;
   become(s, rec, rec.state, undefined);
   finish(s, rec, pend);
 }
 
-/** The local timestamp is committed. An own older write stays pending (V+p). */
+/** Marks the local timestamp as committed. An older local write stays pending (state V+p). */
 function validated(s: Core, rec: KeyRec, pend: Pend | undefined): void {
   const over =
     pend !== undefined && (s.compare(pend.ts, rec.ts) === 0 || s.bugs['complete-on-higher-val']);

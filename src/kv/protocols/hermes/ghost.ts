@@ -1,8 +1,8 @@
 /**
- * What the invariants remember: built from events alone, never from the machine's own
- * bookkeeping of acknowledgements, so that a wrong count there is seen here.
+ * The ghost state for the invariants. It is built from events only, never from the protocol's own acknowledgement
+ * tracking, so that it can detect errors in that tracking.
  *
- * Violations that show in one event are kept in `broken`; `invariants.ts` reports them.
+ * Violations that are evident from a single event are stored in `broken` and reported by `invariants.ts`.
  */
 import type { Bytes, Key, NodeId, NodeRef } from '../../../base/operation.ts';
 import { within } from '../../../base/within.ts';
@@ -22,29 +22,32 @@ import {
 } from './membership-ghost.ts';
 import { type Ts, ZERO, compareTs, ownerOf, parseTs, printTs } from './timestamp.ts';
 
-/** An update, by its timestamp. */
+/** The history of one update, identified by its timestamp. */
 export interface GhostUpdate {
   readonly ts: Ts;
   readonly base: Ts;
   readonly rmw: boolean;
   readonly value: Bytes | null;
-  /** The timestamp whose value this is: its own, but for the planted bug `replay-new-timestamp`. */
+  /**
+   * The timestamp that originally wrote this value. It differs from `ts` only with the injected bug
+   * `replay-new-timestamp`.
+   */
   readonly of: string;
-  /** Highest timestamp completed or read when the latest of its clients asked. */
+  /** The highest timestamp that had been completed or read when the last of its requests was invoked. */
   readonly before: Ts;
-  /** All members acknowledged in one epoch: it took effect. */
+  /** Whether all members acknowledged it within one epoch, so that it took effect. */
   completed: boolean;
   committed: boolean;
   read: boolean;
-  /** Reported aborted: it must never take effect. */
+  /** Whether it was reported as aborted, in which case it must never take effect. */
   failed: boolean;
-  /** All members of one view are known to have passed through exactly this timestamp. */
+  /** Whether all members of some view are known to have held exactly this timestamp. */
   clean: boolean;
-  /** Nothing higher had been completed or read when it first was. */
+  /** Whether it was the highest timestamp so far when it was first completed or read. */
   raised: boolean;
 }
 
-/** A ref held a timestamp from one epoch to another (`to` −1: still). */
+/** The range of epochs in which an incarnation held a timestamp. `to` is −1 if it still does. */
 interface Held {
   readonly ts: string;
   readonly from: number;
@@ -53,13 +56,13 @@ interface Held {
 
 export interface GhostKey {
   readonly updates: Map<string, GhostUpdate>;
-  /** What each ref held, in order. */
+  /** The timestamps that each incarnation has held, in order. */
   readonly held: Map<string, Held[]>;
-  /** Highest timestamp completed or read. */
+  /** The highest timestamp that was completed or read. */
   seen: Ts;
-  /** Highest timestamp completed. */
+  /** The highest timestamp that was completed. */
   done: Ts;
-  /** Highest `before` of the updates completed or read. */
+  /** The highest `before` among the updates that were completed or read. */
   floor: Ts;
 }
 
@@ -77,14 +80,13 @@ interface GhostNode {
 
 export interface HermesGhost extends MembershipGhost {
   readonly nodes: Map<NodeId, GhostNode>;
-  /** Epochs that each ref has installed. */
+  /** The epochs that each incarnation has installed. */
   readonly installs: Map<string, number[]>;
   readonly keys: Map<Key, GhostKey>;
-  /** Requests that are not answered. */
+  /** The pending requests. */
   readonly ops: Map<string, GhostOp>;
 }
 
-/** The ghost of the machine. */
 export const hermesGhost = ghostOf<HermesGhost>(
   () => ({
     nodes: new Map(),
@@ -100,12 +102,14 @@ export const hermesGhost = ghostOf<HermesGhost>(
   (g, node, event) => HANDLERS[event.type]?.(g, node, event),
 );
 
-/** The latest view that any node has installed. */
+/** Returns the latest view that any node has installed. */
 export function latestView(g: HermesGhost): View | undefined {
   return latestOf(g.views);
 }
 
-/** The view of the highest epoch. Views are only ever added: it is looked for again when there are more. */
+/**
+ * Returns the view with the highest epoch. Views are only ever added, so the result is cached by the size of the map.
+ */
 export function latestOf(views: ReadonlyMap<number, View>): View | undefined {
   const known = latest.get(views);
   if (known?.of === views.size) return known.view;
@@ -117,20 +121,20 @@ export function latestOf(views: ReadonlyMap<number, View>): View | undefined {
 const latest = new WeakMap<ReadonlyMap<number, View>, { of: number; view: View | undefined }>();
 
 /**
- * Did all members of one view pass through exactly this timestamp while in its epoch? The
- * coordinator of a write need not hold it any more: overtaken, it sends its write again in every new
- * epoch (R-5.3), and it passed through it when it issued it (R-8.2: an INV of it is as good as an ACK).
+ * Reports whether all members of some view held exactly this timestamp during its epoch. The coordinator of a write
+ * need not still hold it: it resends a superseded write in every new epoch (R-5.3), and it held the timestamp when it
+ * issued the write (R-8.2: its INV counts as an ACK).
  */
 export function isClean(g: HermesGhost, key: GhostKey, update: GhostUpdate): boolean {
   if (update.clean) return true;
   const coordinator = update.rmw ? undefined : ownerOf(update.ts.c);
   const isSo = (epoch: number): boolean => isCleanIn(g, key, update.ts, epoch, coordinator);
-  // It is nearly always so in the latest.
+  // The latest view is checked first because it almost always matches.
   update.clean = isSo(latestView(g)?.epoch ?? 0) || [...g.views.keys()].some(isSo);
   return update.clean;
 }
 
-/** `anyEpoch`: this member may have passed through it in an earlier epoch. */
+/** The member `anyEpoch` may have held the timestamp in an earlier epoch. */
 function isCleanIn(
   g: HermesGhost,
   key: GhostKey,
@@ -146,7 +150,7 @@ function isCleanIn(
     if (!(g.installs.get(name)?.includes(epoch) ?? false)) return false;
     const still = (h: Held): boolean => h.to < 0 || h.to >= epoch || ref.id === anyEpoch;
     const fits = (h: Held): boolean => h.ts === text && h.from <= epoch && still(h);
-    // What is asked for is nearly always the latest.
+    // Search backwards, because the timestamp is almost always the latest.
     return key.held.get(name)?.findLast(fits) !== undefined;
   };
   return view.full.every(passed) && view.shadow.every(passed);
@@ -154,7 +158,7 @@ function isCleanIn(
 
 type Handler = (g: HermesGhost, node: NodeId, event: ProtocolEvent) => void;
 
-/** Events that the ghost remembers something of; the others are for traces. */
+/** The handlers for events that affect the ghost state. Other events are used only in traces. */
 const HANDLERS: Readonly<Record<string, Handler>> = {
   boot(g, node, event) {
     g.nodes.set(node, { ref: event.detail as NodeRef, epoch: 0, role: 'none' });
@@ -191,7 +195,7 @@ const HANDLERS: Readonly<Record<string, Handler>> = {
   validate(g, _node, event) {
     const update = updateOf(g, event);
     if (update?.failed === true)
-      breaks(g, 'I7', `${event.key} ${event.ts} failed, yet it is valid`);
+      breaks(g, 'I7', `${event.key} ${event.ts} was validated although it failed`);
   },
   complete: onComplete,
   read: onRead,
@@ -241,7 +245,7 @@ function add(g: HermesGhost, event: ProtocolEvent, key: GhostKey, update: NewUpd
   key.updates.set(text, { ...update, ...open, clean: false, raised: false });
 }
 
-/** The node's timestamp of the key is now this one. */
+/** Records that the node now holds the event's timestamp for the key. */
 function hold(g: HermesGhost, node: NodeId, key: GhostKey, event: ProtocolEvent): void {
   const at = g.nodes.get(node);
   if (at === undefined) return;
@@ -268,10 +272,10 @@ function onCommit(g: HermesGhost, node: NodeId, event: ProtocolEvent): void {
   const epoch = g.nodes.get(node)?.epoch ?? 0;
   if (!isCleanIn(g, key, update.ts, epoch))
     breaks(g, 'I13', `${event.key} ${event.ts} was committed, but a member never held it`);
-  if (update.failed) breaks(g, 'I7', `${event.key} ${event.ts} failed, yet it was committed`);
+  if (update.failed) breaks(g, 'I7', `${event.key} ${event.ts} was committed although it failed`);
   const base = key.updates.get(printTs(update.base));
   if (update.rmw && base?.failed === true)
-    breaks(g, 'I7', `${event.key} ${event.ts} builds on ${printTs(update.base)}, which failed`);
+    breaks(g, 'I7', `${event.key} ${event.ts} is based on ${printTs(update.base)}, which failed`);
   const news = !isSolid(update) || (update.rmw && !update.committed);
   update.committed = true;
   if (news) checkBetween(g, event.key as Key, key, update);
@@ -298,7 +302,7 @@ function onRead(g: HermesGhost, node: NodeId, event: ProtocolEvent): void {
   const at = g.nodes.get(node);
   const { leaseLeftUs } = event.detail as { leaseLeftUs: number };
   if (at?.role !== 'full' || leaseLeftUs <= 0)
-    breaks(g, 'I11', `${event.key} was read at a node that may not serve`);
+    breaks(g, 'I11', `${event.key} was read at a node that is not allowed to serve requests`);
   const key = keyOf(g, event);
   const update = updateOf(g, event);
   if (update === undefined) return;
@@ -311,12 +315,12 @@ function onRead(g: HermesGhost, node: NodeId, event: ProtocolEvent): void {
   if (news) checkBetween(g, event.key as Key, key, update);
 }
 
-/** It is known to have taken effect. */
+/** Reports whether the update is known to have taken effect. */
 function isSolid({ committed, completed, read }: GhostUpdate): boolean {
   return committed || completed || read;
 }
 
-/** An update was completed or read: what is seen from now on may not be older. */
+/** Records that an update was completed or read, so that later operations must not observe an older one. */
 function becomeSolid(key: GhostKey, update: GhostUpdate): void {
   if (compareTs(update.ts, key.seen) > 0) {
     key.seen = update.ts;
@@ -325,7 +329,7 @@ function becomeSolid(key: GhostKey, update: GhostUpdate): void {
   key.floor = later(key.floor, update.before);
 }
 
-/** I6: nothing that took effect lies strictly between a committed RMW and its base. */
+/** I6: no update that took effect lies strictly between a committed read-modify-write and its base version. */
 function checkBetween(g: HermesGhost, name: Key, key: GhostKey, update: GhostUpdate): void {
   for (const other of key.updates.values()) {
     if (other.committed && other.rmw) checkPair(g, name, other, update);
@@ -335,7 +339,7 @@ function checkBetween(g: HermesGhost, name: Key, key: GhostKey, update: GhostUpd
 
 function checkPair(g: HermesGhost, name: Key, rmw: GhostUpdate, x: GhostUpdate): void {
   if (compareTs(rmw.base, x.ts) >= 0 || compareTs(x.ts, rmw.ts) >= 0) return;
-  const between = `between ${printTs(rmw.base)} and ${printTs(rmw.ts)}, which was built on it`;
+  const between = `between ${printTs(rmw.base)} and the read-modify-write ${printTs(rmw.ts)} that is based on it`;
   breaks(g, 'I6', `${name} ${printTs(x.ts)} took effect ${between}`);
 }
 
@@ -343,7 +347,7 @@ function onReply(g: HermesGhost, node: NodeId, event: ProtocolEvent): void {
   const id = `${node}:${event.op}`;
   const op = g.ops.get(id);
   if (op === undefined) {
-    breaks(g, 'I12', `request ${event.op} was answered twice at ${node}`);
+    breaks(g, 'I12', `request ${event.op} received two responses at ${node}`);
     return;
   }
   g.ops.delete(id);
@@ -354,14 +358,14 @@ function onReply(g: HermesGhost, node: NodeId, event: ProtocolEvent): void {
   }
 }
 
-/** Its client was told that it did not happen. */
+/** Records that the update was reported to its client as failed. */
 function fails(g: HermesGhost, name: Key, update: GhostUpdate): void {
   update.failed = true;
   const text = printTs(update.ts);
-  if (isSolid(update)) breaks(g, 'I7', `${name} ${text} took effect, yet it failed`);
+  if (isSolid(update)) breaks(g, 'I7', `${name} ${text} took effect although it failed`);
   for (const other of g.keys.get(name)?.updates.values() ?? [])
     if (other.committed && other.rmw && compareTs(other.base, update.ts) === 0)
-      breaks(g, 'I7', `${name} ${printTs(other.ts)} builds on ${text}, which failed`);
+      breaks(g, 'I7', `${name} ${printTs(other.ts)} is based on ${text}, which failed`);
 }
 
 function keyOf(g: HermesGhost, event: ProtocolEvent): GhostKey {

@@ -7,7 +7,7 @@ import { hermes } from './hermes.ts';
 
 const { messages, records } = hermes;
 
-test('messages of both parts go through one codec, under their own names', () => {
+test('encodes data path and membership messages with one codec', () => {
   const inv = { kind: 'VAL', key: 'k', epoch: 3, ts: { v: 1, c: 2, g: 3 } } as const;
   const ask = { kind: 'VIEW_REQ', epoch: 7 } as const;
   for (const message of [inv, ask]) {
@@ -21,7 +21,7 @@ test('messages of both parts go through one codec, under their own names', () =>
   expect(messages.decode(200, new Reader(new Uint8Array(9)))).toBeUndefined();
 });
 
-test('records go through bytes and back', () => {
+test('round-trips log records', () => {
   const record = {
     votes: true,
     acceptors: [0, 1, 2],
@@ -35,7 +35,7 @@ test('records go through bytes and back', () => {
   expect(records.decode(new Reader(w.view()))).toEqual(record);
 });
 
-test('its words are JOIN and LEAVE', () => {
+test('supports the admin commands JOIN and LEAVE', () => {
   expect(hermes.admin?.(['JOIN'])).toEqual({ f: 'join' });
   expect(hermes.admin?.(['LEAVE'])).toEqual({ f: 'leave' });
   expect(hermes.admin?.(['leave'])).toEqual({ f: 'leave' });
@@ -44,12 +44,12 @@ test('its words are JOIN and LEAVE', () => {
   expect(hermes.admin?.([])).toBeUndefined();
 });
 
-test('its bugs are those of the data path and those of the membership, each once', () => {
+test('lists each data path bug and membership bug once', () => {
   const names = hermes.bugs.map(({ name }) => name);
   expect(names.length).toBe(HERMES_BUGS.length + MEMBERSHIP_BUGS.length);
   expect(new Set(names).size).toBe(names.length);
   expect(new Set(hermes.bugs.map(({ zoo }) => zoo)).size).toBe(names.length);
 });
 
-// What is particular to it (views, leases, copies) has simulations of its own, and its bugs are hunted there.
+// Views, leases and state transfer have their own simulation tests, which also cover the injectable bugs.
 conforms(hermes, { seeds: 100, bugs: false });

@@ -1,6 +1,6 @@
 /**
- * Hermes with views, leases and rejoin, agreed on by Paxos: the data path and the reliable membership
- * as one protocol.
+ * The complete Hermes protocol: the data path combined with the Paxos-based reliable membership, which provides views,
+ * leases and rejoining.
  */
 import type { Protocol } from '../protocol.ts';
 import { replicaOf } from '../replica.ts';
@@ -32,7 +32,7 @@ export const hermes: Protocol<
   ...withMembership(hermesCodec, showMessage),
   name: 'hermes',
   revision: 1,
-  about: 'any replica reads and writes; data live in the memory of the members (ASPLOS 2020)',
+  about: 'any replica serves reads and writes; data is kept in memory (ASPLOS 2020)',
   machine: replicaOf(HERMES_DATA, reliableMembership),
   bugs: [...HERMES_BUGS, ...MEMBERSHIP_BUGS],
   published: PUBLISHED,

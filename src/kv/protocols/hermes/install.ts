@@ -1,4 +1,4 @@
-/** Views as an input: what changes when one is installed (paper §3.4; R-5.1 to R-5.5). */
+/** Installs views in the data path (§3.4 of the paper; R-5.1 to R-5.5). */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import type { View } from '../membership.ts';
 import { failure } from '../results.ts';
@@ -8,7 +8,7 @@ import { type Core, type Installed, type KeyRec, become, touch } from './state.t
 import { ZERO } from './timestamp.ts';
 import { arrangeTransfer } from './transfer.ts';
 
-/** Installs a later view, of which this node is a member. */
+/** Installs a newer view that includes this node. */
 export function install(s: Core, view: View): void {
   const wasFull = s.installed?.full === true;
   const installed = derive(s, view);
@@ -19,7 +19,7 @@ export function install(s: Core, view: View): void {
   arrangeTransfer(s, installed);
 }
 
-/** Keys that a view changes anything for, in an order that follows from the state alone. */
+/** Returns the keys that a view change affects, in an order that depends only on the state. */
 function concerned(s: Core): KeyRec[] {
   const found: KeyRec[] = [];
   for (const rec of s.keys.values()) {
@@ -29,7 +29,7 @@ function concerned(s: Core): KeyRec[] {
   return found.sort((a, b) => (a.key < b.key ? -1 : 1));
 }
 
-/** What the message handlers ask of a view, worked out once. */
+/** Precomputes the properties of a view that the message handlers need. */
 export function derive(s: Core, view: View): Installed {
   const members: (NodeRef | undefined)[] = [];
   const isFull: boolean[] = [];
@@ -64,15 +64,15 @@ function bits(ids: readonly NodeId[], from: number): number {
   return word;
 }
 
-/** One key in a new view: its own update starts over; who waits is looked at anew (R-5.3, R-5.5). */
+/** Restarts a key's pending update in the new view and re-examines its waiters (R-5.3, R-5.5). */
 function reset(s: Core, installed: Installed, rec: KeyRec, filled: boolean): void {
-  // What no source had is absent, and Valid, at a full member.
+  // After promotion to full member, a key that no source had is absent and Valid.
   if (filled && s.compare(rec.ts, ZERO) === 0) become(s, rec, 'V', undefined);
   if (rec.pend !== undefined) restart(s, installed, rec, rec.pend);
   touch(s, rec);
 }
 
-/** Not a member any more: answers everyone, forgets everything (R-5.2, R-7.2). */
+/** Fails all pending requests and discards all data after this node has been removed (R-5.2, R-7.2). */
 export function stop(s: Core): void {
   s.leaseUntilUs = 0;
   for (const request of s.open) {

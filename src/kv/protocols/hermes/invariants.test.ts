@@ -1,4 +1,4 @@
-/** Each invariant is broken once, by hand, where no script or planted bug does it. */
+/** Violates by hand each invariant that no script or injectable bug violates. */
 import { hermes } from './hermes.ts';
 import { describe, expect, test } from 'vitest';
 import type { ProtocolEvent } from '../machine.ts';
@@ -9,7 +9,7 @@ import type { ReplicaState } from './replica.ts';
 import { Script } from '../script/script.ts';
 import { type KeyRec, waitingOf } from './state.ts';
 
-/** Runs a script, spoils one node's record of `k`, and returns what is reported then. */
+/** Runs a script, corrupts one node's record of `k`, and returns the resulting violation. */
 function spoiled(
   commands: string[],
   node: string,
@@ -24,7 +24,7 @@ function spoiled(
   return script.run('state').filter((line) => line.startsWith('!!'));
 }
 
-/** What the ghost makes of these events, at two nodes in view 1. */
+/** Returns the ghost state after these events at two nodes in view 1. */
 function told(...events: [number, ProtocolEvent][]): HermesGhost {
   const g = hermesGhost.init();
   const view = firstView([0, 1]);
@@ -41,7 +41,7 @@ const VALID = ['nodes 2', 'n1 set k a', 'settle'];
 const WRITING = ['nodes 2', 'n1 set k a'];
 const TRANS = ['nodes 2', 'n1 set k a', 'n2 set k b', 'deliver INV n2 n1'];
 
-describe('a state that cannot be', () => {
+describe('invalid states', () => {
   test.each<[string, string[], string, (rec: KeyRec) => void, string]>([
     [
       'other value',
@@ -123,7 +123,7 @@ describe('a state that cannot be', () => {
     expect(spoiled(commands, node, spoil)).toContain(`!! ${line}`);
   });
 
-  test('a pending update at a node that is no full member', () => {
+  test('reports a pending update at a node that is not a full member', () => {
     const script = new Script(hermes);
     for (const command of ['nodes 2', 'n1 set k a']) script.run(command);
     (script.state('n1') as ReplicaState<unknown>).core.installed = undefined;
@@ -136,7 +136,7 @@ function doom(rec: KeyRec, v = 1): void {
   waitingOf(rec).doomed = { ts: { v, c: 0, g: 1 }, request };
 }
 
-describe('events that cannot be', () => {
+describe('invalid events', () => {
   const issue = (ts: string, v: number, base = 0): ProtocolEvent => ({
     type: 'issue',
     key: 'k',
@@ -163,36 +163,36 @@ describe('events that cannot be', () => {
     detail: { leaseLeftUs },
   });
 
-  test('an answer given twice (I12)', () => {
+  test('reports a duplicate response (I12)', () => {
     const g = told([0, invoke], [0, answered('ok')], [0, answered('ok')]);
     expect(g.broken.get('I12')).toBe('request 1 was answered twice at 0');
   });
 
-  test('a read without a lease, or at a node in no view (I11)', () => {
+  test('reports a read without a lease or outside any view (I11)', () => {
     expect(told([0, read(1)]).broken.size).toBe(0);
     expect(told([0, read(0)]).broken.has('I11')).toBe(true);
     expect(told([2, read(1)]).broken.has('I11')).toBe(true);
   });
 
-  test('a timestamp issued twice (I2), or gone back to (I3)', () => {
+  test('reports a reused timestamp (I2) and a decreasing one (I3)', () => {
     expect(told([0, issue('2.0', 2)], [1, issue('2.0', 2)]).broken.has('I2')).toBe(true);
     const back = told([0, issue('4.0', 4)], [0, issue('2.0', 2)]);
     expect(back.broken.get('I3')).toBe('k went from 4.0 back to 2.0 at 0/1');
   });
 
-  test('a commit that nobody else acknowledged (I13), of what was reported failed (I7)', () => {
+  test('reports a commit without acknowledgements (I13) and a commit of a failed update (I7)', () => {
     const commit: ProtocolEvent = { type: 'commit', key: 'k', ts: '2.0' };
     const g = told([0, invoke], [0, issue('2.0', 2)], [0, answered('fail')], [0, commit]);
     expect([...g.broken.keys()].toSorted()).toEqual(['I13', 'I7']);
   });
 
-  test('a failed update that becomes Valid somewhere (I7)', () => {
+  test('reports a failed update that becomes Valid (I7)', () => {
     const validate: ProtocolEvent = { type: 'validate', key: 'k', ts: '2.0' };
     const g = told([0, invoke], [0, issue('2.0', 2)], [0, answered('fail')], [1, validate]);
     expect(g.broken.get('I7')).toBe('k 2.0 failed, yet it is valid');
   });
 
-  test('events of updates and requests that the ghost never saw are ignored', () => {
+  test('ignores events for unknown updates and requests', () => {
     const at = { key: 'k', ts: '2.0' };
     const g = told(
       [0, { type: 'commit', ...at }],
@@ -238,7 +238,7 @@ describe('views and leases', () => {
     expect(told(...events).broken.get(id)).toMatch(text);
   });
 
-  test('a chain of views as it should be breaks nothing', () => {
+  test('accepts a valid sequence of views', () => {
     const g = told(
       chosen(one),
       chosen(one),
@@ -249,7 +249,7 @@ describe('views and leases', () => {
     expect([...g.broken]).toEqual([]);
   });
 
-  test('M2, M4: a lease after the view without it, or longer than its grant', () => {
+  test('reports a lease that outlives membership (M2) or its grant (M4)', () => {
     const script = new Script(hermes);
     script.run('nodes 2');
     const self = { id: 1, inc: 1 };
@@ -282,7 +282,7 @@ describe('views and leases', () => {
   });
 });
 
-test('every invariant of the list is there', () => {
+test('defines every documented invariant', () => {
   const ids = Object.keys(hermesDataPath.machine.invariants);
   const data = Array.from({ length: 13 }, (_, i) => `I${i + 1}`);
   expect(ids).toEqual([...data, 'M1', 'M2', 'M3', 'M4', 'M6']);

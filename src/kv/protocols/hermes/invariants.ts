@@ -1,6 +1,6 @@
 /**
- * The invariants of the data path, checked after every step. "Full" means: full member
- * of the latest view that any node has installed, in the same incarnation.
+ * The invariants of the data path, which are checked after every step. "Full member" means a full member, in the same
+ * incarnation, of the latest view that any node has installed.
  */
 import { nodeName } from '../../../base/node-name.ts';
 import type { Bytes, Key } from '../../../base/operation.ts';
@@ -14,7 +14,7 @@ import { showValue } from '../script/operation-words.ts';
 import { type Core, type KeyRec, operational, stateName } from './state.ts';
 import { type Ts, ZERO, compareTs, printTs } from './timestamp.ts';
 
-/** Whatever holds a data path: the state of a replica. */
+/** Any state that contains a data path, such as that of a replica. */
 export interface CoreHolder {
   readonly core: Core;
 }
@@ -22,12 +22,12 @@ export interface CoreHolder {
 type Check = Invariant<CoreHolder, { readonly kind: string }, HermesGhost>;
 type Seen = GlobalState<CoreHolder, { readonly kind: string }, HermesGhost>;
 
-/** I6, I7, I9, I10, I12, I13: they show in an event, and the ghost has noticed. */
+/** Reports a violation that the ghost recorded from an event (I6, I7, I9, I10, I12 and I13). */
 function remembered(id: string): Check {
   return (world) => world.ghost.broken.get(id);
 }
 
-/** I1: two full members in which a key is Valid hold the same timestamp and value. */
+/** I1: all full members at which a key is Valid hold the same timestamp and value. */
 const sameValue: Check = (world) => {
   const members = fullMembers(world);
   for (const key of world.lately?.keys ?? world.ghost.keys.keys()) {
@@ -42,7 +42,7 @@ const sameValue: Check = (world) => {
   return undefined;
 };
 
-/** I2: one timestamp, one value and one flag, at all nodes and in all messages. */
+/** I2: a timestamp has the same value and RMW flag at all nodes and in all messages. */
 const oneValue: Check = (world) => {
   const wrong = findRecord(world, strange);
   if (wrong !== undefined) return wrong;
@@ -72,11 +72,11 @@ function unlike(
   if (update?.value === value && update.rmw === rmw) return undefined;
   const name = `${key} ${printTs(ts)}`;
   if (update === undefined) return `${name} was never issued`;
-  if (!sameBytes(update.value, value)) return `${name} stands for two values`;
+  if (!sameBytes(update.value, value)) return `${name} has two different values`;
   return update.rmw === rmw ? undefined : `${name} changed its rmw flag`;
 }
 
-/** I3: the rules of representation; that timestamps only grow, the ghost sees. */
+/** I3: key records are well formed. The ghost checks that timestamps never decrease. */
 const wellFormed: Check = (world) => findRecord(world, illFormed) ?? world.ghost.broken.get('I3');
 
 function illFormed(rec: KeyRec, core: Core): string | undefined {
@@ -88,14 +88,19 @@ function malformed(rec: KeyRec): string | undefined {
   const { pend, state } = rec;
   const doomed = rec.waiting?.doomed;
   const order = pend === undefined ? -1 : compareTs(pend.ts, rec.ts);
-  if (order > 0) return 'the pending update is above the key';
-  if ((state === 'W' || state === 'R') !== (order === 0)) return `${state} without its update`;
-  if (order === 0 && (state === 'R') !== (pend?.kind === 'replay')) return 'W and R mixed up';
-  if (pend !== undefined && order < 0 && pend.kind !== 'write') return `overtaken ${pend.kind}`;
+  if (order > 0) return 'the pending update has a higher timestamp than the key';
+  if ((state === 'W' || state === 'R') !== (order === 0))
+    return `state ${state} does not match the pending update`;
+  if (order === 0 && (state === 'R') !== (pend?.kind === 'replay'))
+    return 'states W and R are swapped';
+  if (pend !== undefined && order < 0 && pend.kind !== 'write')
+    return `a superseded ${pend.kind} is still pending`;
   if (doomed === undefined) return undefined;
-  if (state === 'V') return 'Valid, and a read-modify-write still doomed';
-  if (pend?.kind === 'rmw') return 'a read-modify-write beside a doomed one';
-  return compareTs(doomed.ts, rec.ts) < 0 ? undefined : 'doomed by nothing higher';
+  if (state === 'V') return 'the key is Valid but still has a doomed read-modify-write';
+  if (pend?.kind === 'rmw') return 'a read-modify-write is pending alongside a doomed one';
+  return compareTs(doomed.ts, rec.ts) < 0
+    ? undefined
+    : 'a read-modify-write is doomed without a higher timestamp';
 }
 
 /** I4: every full member holds every completed update, or a later one. */
@@ -109,7 +114,7 @@ function lostBy(world: Seen, members: readonly CoreHolder[]): string | undefined
   });
 }
 
-/** I5: what is Valid anywhere was passed through by all members of some view. */
+/** I5: every Valid timestamp has been held by all members of some view. */
 const validIsCommitted: Check = (world) => findRecord(world, uncommitted);
 
 function uncommitted(rec: KeyRec, core: Core, g: HermesGhost): string | undefined {
@@ -120,53 +125,53 @@ function uncommitted(rec: KeyRec, core: Core, g: HermesGhost): string | undefine
   return `${rec.key} ${printTs(rec.ts)} is Valid at ${nodeName(core.self.id)}, but not committed`;
 }
 
-/** I8: who may answer a read holds everything that was completed or read. */
+/** I8: a node that may serve reads holds every update that was completed or read. */
 const freshReads: Check = (world) =>
   findKey(world, world.nodes, (key, { seen }, core) => {
     const rec = core.keys.get(key);
     const ts = rec?.ts ?? ZERO;
     if (compareTs(ts, seen) >= 0 || (rec !== undefined && rec.state !== 'V')) return undefined;
     if (!isLeased(world, core) || !operational(core, 0)) return undefined;
-    return `${key} ${printTs(seen)} was seen, but ${nodeName(core.self.id)} would answer ${printTs(ts)}`;
+    return `${key} ${printTs(seen)} was observed, but ${nodeName(core.self.id)} would return ${printTs(ts)}`;
   });
 
 function isLeased(world: Seen, { self, leaseUntilUs }: Core): boolean {
   return leaseUntilUs === Infinity || world.trueUs(self.id, leaseUntilUs) > world.atUs;
 }
 
-/** I11: only full members coordinate or replay; reads by others the ghost sees. */
+/** I11: only full members coordinate or replay updates. The ghost detects reads at other nodes. */
 const onlyMembersAct: Check = (world) => findRecord(world, acting) ?? world.ghost.broken.get('I11');
 
 function acting(rec: KeyRec, core: Core): string | undefined {
   if (rec.pend === undefined || core.installed?.full === true) return undefined;
-  return `${nodeName(core.self.id)} is no full member, but ${rec.key} is ${stateName(rec)} there`;
+  return `${nodeName(core.self.id)} is not a full member, but has ${rec.key} in state ${stateName(rec)}`;
 }
 
-/** M2: who is not a full member of the latest chosen view has no lease any more. */
+/** Invariant M2: only full members of the latest chosen view hold a lease. */
 const noLeaseOutside: Check = (world) => {
   const view = latestChosen(world.ghost);
   if (view === undefined) return undefined;
   for (const { core } of changed(world)) {
     if (core.leaseUntilUs === 0 || has(view.full, core.self)) continue;
     if (world.trueUs(core.self.id, core.leaseUntilUs) > world.atUs)
-      return `${nodeName(core.self.id)} has a lease, but is no full member in epoch ${view.epoch}`;
+      return `${nodeName(core.self.id)} has a lease but is not a full member in epoch ${view.epoch}`;
   }
   return undefined;
 };
 
-/** M4: no holder counts a grant for longer than the acceptor does, in true time. */
+/** Invariant M4: in true time, no leaseholder uses a grant for longer than the acceptor honours it. */
 const leaseWithinGrant: Check = (world) => {
   for (const { core } of changed(world))
     for (const [acceptor, untilUs] of world.ghost.uses.get(refName(core.self)) ?? []) {
       const grantedUs = world.ghost.grants.get(grantName(acceptor, core.self)) ?? 0;
       const overUs = world.trueUs(core.self.id, untilUs) - world.trueUs(acceptor, grantedUs);
       if (untilUs > 0 && overUs > 0)
-        return `${nodeName(core.self.id)} counts a grant of ${nodeName(acceptor)} ${overUs} µs too long`;
+        return `${nodeName(core.self.id)} uses a grant from ${nodeName(acceptor)} for ${overUs} µs too long`;
     }
   return undefined;
 };
 
-/** M6: when a view is chosen, its full members hold every completed update, or a later one. */
+/** Invariant M6: when a view is chosen, its full members hold every completed update or a later one. */
 const copiedBeforePromotion: Check = (world) =>
   lostBy(world, chosen(world.nodes, latestChosen(world.ghost)));
 
@@ -174,7 +179,7 @@ function latestChosen(g: HermesGhost): View | undefined {
   return latestOf(g.chosen);
 }
 
-/** I1 to I13, M1 to M4 and M6, by id. */
+/** The invariants I1 to I13, M1 to M4 and M6, keyed by id. */
 export const hermesInvariants: Readonly<Record<string, Check>> = {
   I1: sameValue,
   I2: oneValue,
@@ -196,12 +201,12 @@ export const hermesInvariants: Readonly<Record<string, Check>> = {
   M6: copiedBeforePromotion,
 };
 
-/** States of the nodes that may have changed. */
+/** Returns the states of the nodes that may have changed since the last check. */
 function changed(world: Seen): readonly CoreHolder[] {
   return world.lately?.nodes ?? world.nodes;
 }
 
-/** The first record among those that may have changed with which something is wrong. */
+/** Returns the first violation among the records that may have changed. */
 function findRecord(
   world: Seen,
   wrongOf: (rec: KeyRec, core: Core, g: HermesGhost) => string | undefined,
@@ -215,7 +220,7 @@ function findRecord(
   return undefined;
 }
 
-/** The first key, among those of which a node or the ghost may know something new, with which something is wrong. */
+/** Returns the first violation among the keys that may have changed at a node or in the ghost state. */
 function findKey(
   { lately, ghost }: Seen,
   holders: readonly CoreHolder[],
@@ -230,10 +235,10 @@ function findKey(
   return undefined;
 }
 
-/** What concerns which invariants, beyond the keys that it names. */
+/** Maps events to the invariants that they can affect, beyond those of the keys that they name. */
 export const CONCERNS: Concerns = {
   events: {
-    // What is granted for longer breaks nothing.
+    // Extending a grant cannot violate an invariant.
     grant: [],
     lease: ['M2', 'M4'],
     reply: ['I7', 'I12'],
@@ -243,14 +248,14 @@ export const CONCERNS: Concerns = {
   keyless: ['M2', 'M4'],
 };
 
-/** Full members of the latest view that any node has installed. */
+/** Returns the full members of the latest view that any node has installed. */
 function fullMembers({ nodes, ghost }: Seen): readonly CoreHolder[] {
   return installed(nodes, latestView(ghost));
 }
 
 type MembersOf = (nodes: readonly CoreHolder[], view: View | undefined) => readonly CoreHolder[];
 
-/** Which nodes are full members of a view, looked for again when either is another one. */
+/** Creates a function that finds the full members of a view and memoizes its last result. */
 function fullMembersOf(): MembersOf {
   let last: readonly [...Parameters<MembersOf>, readonly CoreHolder[]] | undefined;
   return (nodes, view) => {

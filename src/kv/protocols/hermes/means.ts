@@ -1,28 +1,31 @@
-/** What a broken invariant means for people who do not know the protocol. */
+/** Explains invariant violations to readers who do not know the protocol. */
 
-/** Sentences by invariant; they are told of a node, where what was found names one. */
+/** The explanation of each invariant, given the node that the violation message names. */
 const SENTENCES: Readonly<Record<string, (node: string) => string>> = {
-  I1: () => 'two replicas would answer a read of the same key with different values',
-  I2: () => 'one and the same write has two different values',
-  I3: (node) => `${node} has gone back to an older state of a key, or contradicts itself`,
-  I4: (node) => `${node} lacks a write that was already finished`,
-  I5: (node) => `${node} would answer with a write that other replicas may not have`,
+  I1: () => 'two replicas would return different values for the same key',
+  I2: () => 'the same write has two different values',
+  I3: (node) => `${node} has reverted a key to an older version, or its state is inconsistent`,
+  I4: (node) => `${node} is missing a completed write`,
+  I5: (node) => `${node} would return a write that other replicas may not have`,
   I6: () => 'another write took effect in the middle of a read-modify-write',
-  I7: () => 'a write took effect although its client was told that it had failed',
-  I8: (node) => `${node} would answer with an older value than one already seen`,
-  I9: () => 'a write was put before one that was finished when it began',
+  I7: () => 'a write took effect although it was reported to the client as failed',
+  I8: (node) => `${node} would return a value older than one that was already observed`,
+  I9: () => 'a write was ordered before another that had completed before it began',
   I10: () => 'an old value was read again after a newer one',
-  I11: (node) => `${node} served clients although it was not let to: it is no member of the group`,
-  I12: () => 'a client got two answers to one request',
-  I13: () => 'a write was finished although one of the replicas never had it',
-  M1: () => 'the replicas disagree on who belongs to the group',
-  M2: (node) => `${node} may still answer reads although it was removed from the group`,
-  M3: () => 'the group changed in a way by which data can get lost',
-  M4: (node) => `${node} counts on its lease for longer than it was given`,
-  M6: (node) => `${node} was made a member without all finished writes`,
+  I11: (node) => `${node} served clients although it is not a member of the group`,
+  I12: () => 'a client received two responses to one request',
+  I13: () => 'a write completed although one of the replicas never received it',
+  M1: () => 'the replicas disagree about the membership of the group',
+  M2: (node) => `${node} may still serve reads although it was removed from the group`,
+  M3: () => 'the membership changed in a way that can lose data',
+  M4: (node) => `${node} uses its lease for longer than it was granted`,
+  M6: (node) => `${node} became a member although it is missing completed writes`,
 };
 
-/** A sentence without its full stop; undefined: there is no such invariant. `found`: what it said. */
+/**
+ * Returns an explanation without a final full stop, or undefined for an unknown invariant. `message` is the violation
+ * message.
+ */
 export function means(invariant: string, found: string): string | undefined {
   return SENTENCES[invariant]?.(/.*\b(n\d+)\b/s.exec(found)?.[1] ?? 'a replica');
 }

@@ -1,22 +1,22 @@
 /**
- * Planted bugs of views, leases and rejoin: each switches off one rule. They need a membership that
- * decides (`reliableMembership`); `zoo` is the number in the table of docs/internals/protocol.md. `cached-clock` is one
- * of the host, which samples time for each step (`kv/server/replica-host.ts`).
+ * The injectable bugs of views, leases and rejoining. Each disables one rule, and they require `reliableMembership`.
+ * `zoo` is the number in the bug table of docs/internals/protocol.md. `cached-clock` is implemented in the host, which reads the
+ * clock for each step (`kv/server/replica-host.ts`).
  */
 import { BUSY, type BugInfo, WAITS_FOR_EVER } from '../bug-info.ts';
 
 const BUSIER = { ...BUSY, ops: 20_000 } as const;
 
 const OF_THE_MEMBERSHIP = {
-  cannot: 'is of the membership, and the explorer plays that itself',
+  cannot: 'the bug is in the membership service, which the explorer replaces with a model',
 } as const;
 
 export const MEMBERSHIP_BUGS = [
   {
     name: 'no-lease-check',
     zoo: 'M3a',
-    breaks: 'a full member serves whether it has a lease or not',
-    anomaly: 'a stale read at a member that was removed and does not know it',
+    breaks: 'a full member serves requests without a lease',
+    anomaly: 'a stale read at a member that is unaware of its removal',
     smallest: '3 nodes, 1 write, 1 removal: 7 steps',
     explore: '3-w1-rem1',
     run: { ...BUSIER, nemesis: 'partition:one' },
@@ -24,39 +24,41 @@ export const MEMBERSHIP_BUGS = [
   {
     name: 'no-lease-wait',
     zoo: 'M3b',
-    breaks: 'a view that removes a member is accepted before its lease has run out',
+    breaks: 'a view that removes a member is accepted before its lease has expired',
     anomaly: 'a stale read at the member that was removed',
-    smallest: '3 nodes, 1 write, a member that only some hear: 7 steps',
+    smallest: '3 nodes, 1 write, a partially partitioned member: 7 steps',
     explore: OF_THE_MEMBERSHIP,
-    run: { cannot: 'a suspicion takes longer than a lease: needs one who is heard by too few' },
+    run: {
+      cannot: 'suspicion takes longer than a lease, so the member must be partially partitioned',
+    },
   },
   {
     name: 'waits-for-the-removed',
     zoo: 'M5',
-    breaks: 'after a view change the acknowledgements of removed members are still waited for',
-    anomaly: 'no wrong value: the key is stuck and its requests time out',
-    smallest: '2 nodes, 1 write, 1 crash: nothing moves any more',
+    breaks: 'after a view change, updates still wait for acknowledgements from removed members',
+    anomaly: 'no incorrect value, but the key is blocked and its requests time out',
+    smallest: '2 nodes, 1 write, 1 crash: no further progress',
     explore: WAITS_FOR_EVER,
-    run: { cannot: 'ends as unknown operations, which any history allows' },
+    run: { cannot: 'the result is indeterminate operations, which any history allows' },
   },
   {
     name: 'no-incarnation',
     zoo: 'M18',
-    breaks: 'a restarted node keeps its identity, and with it its place in the view',
-    anomaly: 'an empty store acknowledges updates and serves "absent"',
+    breaks: 'a restarted node keeps its identity and therefore stays in the view',
+    anomaly: 'an empty replica acknowledges updates and reports keys as absent',
     smallest: '2 nodes, 1 write, 1 restart: 5 steps',
     explore: '2-w1-rst1',
-    // Back before anybody suspects it.
+    // The node must restart before it is suspected.
     run: { ...BUSIER, nemesis: 'kill:one', timeScale: 4 },
   },
   {
     name: 'promote-early',
     zoo: 'M19',
-    breaks: 'a node that joins becomes a full member before it has copied the data',
+    breaks: 'a joining node becomes a full member before it has copied the data',
     anomaly: 'a completed write is missing at a full member',
     smallest: '3 nodes, 1 write, 1 restart: 9 steps',
     explore: '3-w1-rst1',
-    // The copy takes longer than the heartbeat after which it is promoted.
+    // Small chunks make the state transfer outlast the heartbeat that promotes the node.
     options: { chunkKeys: 1 },
     run: {
       nemesis: 'kill:one',
@@ -70,54 +72,58 @@ export const MEMBERSHIP_BUGS = [
   {
     name: 'chunk-from-old-epoch',
     zoo: 'M20',
-    breaks: 'a joiner copies from a member that does not count it yet',
-    anomaly: 'a write that completed meanwhile is missing at the joiner',
+    breaks: 'a joining node copies from a member that has not installed the view that includes it',
+    anomaly: 'a write that completed in the meantime is missing at the joining node',
     smallest: '3 nodes, 1 write, 1 join: 11 steps',
     explore: '3-w1-rst1',
-    run: { cannot: 'needs a write that completes in the old epoch between copy and view change' },
+    run: {
+      cannot:
+        'requires a write that completes in the old epoch between the copy and the view change',
+    },
   },
   {
     name: 'shadows-not-counted',
     zoo: 'M21',
     breaks: 'updates do not wait for the acknowledgements of members that are still copying',
-    anomaly: 'a write that completed during the copy is missing at the joiner',
+    anomaly: 'a write that completed during the state transfer is missing at the joining node',
     smallest: '3 nodes, 1 write, 1 join: 11 steps',
     explore: '3-w1-rst1',
-    // A copy of one key at a time, of many keys, meets writes whose INV is lost.
+    // Copying many keys one at a time makes the transfer overlap with writes whose INV is lost.
     options: { chunkKeys: 1 },
     run: { ...BUSIER, nemesis: 'kill:one,messages:lose', keys: 300, opsPerKey: 0 },
   },
   {
     name: 'no-generation',
     zoo: 'M22',
-    breaks: 'timestamps do not carry the generation of the member that made them',
-    anomaly: 'after a restart one timestamp stands for two values',
-    smallest: '3 nodes, 2 writes by one id around its restart: 18 steps',
+    breaks: 'timestamps do not include the generation of their coordinator',
+    anomaly: 'after a restart, two values share a timestamp',
+    smallest: '3 nodes, 2 writes by one node, before and after its restart: 18 steps',
     explore: '3-w2-rst1',
-    run: { cannot: 'needs an update of a former life that only some members hold' },
+    run: { cannot: 'requires an update from an earlier incarnation that only some members hold' },
   },
   {
     name: 'keep-entries',
     zoo: 'M28',
-    breaks: 'a removed node that comes back as a new incarnation keeps its keys, as Invalid',
-    anomaly: 'a read-modify-write that had lost against another on its base comes back',
+    breaks: 'a removed node that rejoins as a new incarnation keeps its keys in state Invalid',
+    anomaly: 'a read-modify-write that lost to another with the same base version reappears',
     smallest: '3 nodes, 2 read-modify-writes, 1 removal, 1 rejoin: 22 steps',
     explore: {
       cannot:
-        'its way there is 22 steps long, through some 40 million states: the trace F7 goes straight to it',
+        'the shortest counterexample has 22 steps and needs about 40 million states; trace F7 reproduces the bug',
     },
     run: {
-      cannot: 'needs a removed coordinator whose update only it holds, and a replay cut short',
+      cannot:
+        'requires a removed coordinator that alone holds an update, and an interrupted replay',
     },
   },
   {
     name: 'lease-from-receipt',
     zoo: 'M31',
-    breaks: 'a lease is counted from the receipt of the grant instead of from the request',
-    anomaly: 'a stale read after a grant that was delayed',
-    smallest: '3 acceptors, 1 holder, a grant delayed by the length of a lease',
+    breaks: 'a lease starts when the grant is received instead of when it was requested',
+    anomaly: 'a stale read after a delayed grant',
+    smallest: '3 acceptors, 1 leaseholder, a grant delayed by the lease duration',
     explore: OF_THE_MEMBERSHIP,
-    // Whoever stands still between request and grant reads the grant when it wakes.
+    // A node that is paused between the request and the grant receives the grant when it resumes.
     run: {
       nemesis: 'pause:[one,minority]',
       nodes: 3,
@@ -129,20 +135,21 @@ export const MEMBERSHIP_BUGS = [
   {
     name: 'no-cold-wait',
     zoo: 'M32a',
-    breaks: 'an acceptor that restarted accepts a view although grants it forgot may be in use',
+    breaks:
+      'a restarted acceptor accepts a view although grants that it has forgotten may still be in use',
     anomaly: 'a stale read at the member that was removed',
     smallest: '3 acceptors, 1 restart',
     explore: OF_THE_MEMBERSHIP,
-    run: { cannot: 'needs two acceptors to fail within the life of one lease' },
+    run: { cannot: 'requires two acceptors to fail within one lease duration' },
   },
   {
     name: 'forget-promises',
     zoo: 'M32b',
-    breaks: 'an acceptor that restarted has forgotten what it promised and accepted',
-    anomaly: 'two views of one epoch',
+    breaks: 'a restarted acceptor forgets what it promised and accepted',
+    anomaly: 'two different views for one epoch',
     smallest: '3 acceptors, 1 restart',
     explore: OF_THE_MEMBERSHIP,
-    run: { cannot: 'needs two proposers and a restart between their messages' },
+    run: { cannot: 'requires two proposers and a restart between their messages' },
   },
   {
     name: 'grant-after-exclusion',
@@ -151,47 +158,48 @@ export const MEMBERSHIP_BUGS = [
     anomaly: 'a stale read at the member that was removed',
     smallest: '3 acceptors, 1 removal',
     explore: OF_THE_MEMBERSHIP,
-    run: { cannot: 'needs a member that asks an acceptor for its lease right after its removal' },
+    run: { cannot: 'requires a member to request a lease immediately after its removal' },
   },
   {
     name: 'serve-after-relinquish',
     zoo: 'M38',
-    breaks: 'a member that gave back its leases goes on serving',
+    breaks: 'a member keeps serving after it has relinquished its leases',
     anomaly: 'a stale read at the member that left',
-    smallest: '3 acceptors, a grant under way while a member leaves',
+    smallest: '3 acceptors, a grant in flight while a member leaves',
     explore: OF_THE_MEMBERSHIP,
-    run: { cannot: 'needs a member that leaves and misses the view change' },
+    run: { cannot: 'requires a member that leaves and misses the view change' },
   },
   {
     name: 'cached-clock',
     zoo: 'M34',
-    breaks: 'the lease is checked against a time that was read before the request was',
+    breaks: 'the lease is checked against a clock reading taken before the request arrived',
     anomaly: 'a stale read right after a pause that was longer than the lease',
-    smallest: '1 replica that stands still while a request arrives',
+    smallest: '1 replica that is paused while a request arrives',
     explore: {
-      cannot: 'explored machines have no clock',
+      cannot: 'the explorer does not model clocks',
     },
     run: {
       cannot:
-        'needs a request that is made while its replica stands still: leases.cluster.test.ts makes it',
+        'requires a request to be sent while its replica is paused; leases.cluster.test.ts does this',
     },
   },
   {
     name: 'ballot-reuse',
     zoo: 'M39',
-    breaks: 'a proposer that restarted uses its ballots again, for other views',
-    anomaly: 'two views of one epoch',
+    breaks: 'a restarted proposer reuses its ballots for different views',
+    anomaly: 'two different views for one epoch',
     smallest: '3 acceptors, 1 restart of a proposer',
     explore: OF_THE_MEMBERSHIP,
-    run: { cannot: 'needs a proposer that restarts between its messages' },
+    run: { cannot: 'requires a proposer that restarts between its messages' },
   },
   {
     name: 'help-by-full-members',
     zoo: 'M40',
-    breaks: 'a member that is still copying does not tell others of the newer update it holds',
-    anomaly: 'no wrong value: a reader waits for ever',
-    smallest: '3 nodes, 2 writes, 1 restart, 1 removal: nothing moves any more',
+    breaks:
+      'a member that is still copying does not send its newer update in response to a stale INV',
+    anomaly: 'no incorrect value, but a read blocks forever',
+    smallest: '3 nodes, 2 writes, 1 restart, 1 removal: no further progress',
     explore: WAITS_FOR_EVER,
-    run: { cannot: 'ends as an unknown operation, which any history allows' },
+    run: { cannot: 'the result is an indeterminate operation, which any history allows' },
   },
 ] as const satisfies readonly BugInfo[];

@@ -1,35 +1,33 @@
-/**
- * What the invariants remember of views and leases: from events alone, as in `ghost.ts`.
- */
+/** The ghost state for views and leases. As in `ghost.ts`, it is built from events only. */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import type { ProtocolEvent } from '../machine.ts';
 import type { View } from '../membership.ts';
 import { canonicalText } from '../../codec/canonical.ts';
 
 export interface MembershipGhost {
-  /** Views that were installed, by epoch. */
+  /** The installed views, by epoch. */
   readonly views: Map<number, View>;
-  /** Views that are known to be chosen, by epoch. */
+  /** The views that are known to be chosen, by epoch. */
   readonly chosen: Map<number, View>;
-  /** Per acceptor and ref: until when a grant holds, by the acceptor's clock. */
+  /** The expiry of each grant by the acceptor's clock, keyed by acceptor and incarnation. */
   readonly grants: Map<string, number>;
-  /** Per ref: until when it counts the grant of each acceptor, by its own clock. */
+  /** For each incarnation, the expiry of each acceptor's grant by the leaseholder's clock. */
   readonly uses: Map<string, Map<NodeId, number>>;
-  /** First violation of each invariant. */
+  /** The first violation of each invariant. */
   readonly broken: Map<string, string>;
 }
 
-/** Name of a ref in the ghost's tables. */
+/** Returns the map key for an incarnation. */
 export function refName(ref: NodeRef): string {
   return `${ref.id}/${ref.inc}`;
 }
 
-/** Name of what an acceptor granted to a ref. */
+/** Returns the map key for an acceptor's grant to an incarnation. */
 export function grantName(acceptor: NodeId, ref: NodeRef): string {
   return `${acceptor}>${refName(ref)}`;
 }
 
-/** Keeps the first violation of an invariant. */
+/** Records a violation unless the invariant already has one. */
 export function breaks(g: MembershipGhost, invariant: string, what: string): void {
   if (!g.broken.has(invariant)) g.broken.set(invariant, what);
 }
@@ -40,25 +38,25 @@ interface Use {
   readonly untilUs: number;
 }
 
-/** An acceptor answers for a grant until then; or no more, for the ref has stopped serving. */
+/** Records until when an acceptor honours a grant, or that the grant was relinquished. */
 export function onGrant(g: MembershipGhost, node: NodeId, event: ProtocolEvent): void {
   const { to, untilUs } = event.detail as { to: NodeRef; untilUs: number };
   g.grants.set(grantName(node, to), untilUs);
 }
 
-/** A holder counts a grant until then. */
+/** Records until when a leaseholder uses a grant. */
 export function onLease(g: MembershipGhost, _node: NodeId, event: ProtocolEvent): void {
   const { self, from, untilUs } = event.detail as Use;
   const uses = g.uses.get(refName(self)) ?? new Map<NodeId, number>();
   g.uses.set(refName(self), uses.set(from, untilUs));
 }
 
-/** It stopped serving for good. */
+/** Records that an incarnation has permanently stopped serving. */
 export function onRetire(g: MembershipGhost, _node: NodeId, event: ProtocolEvent): void {
   g.uses.delete(refName(event.detail as NodeRef));
 }
 
-/** M1: a node has installed a view. */
+/** Checks invariant M1 when a node installs a view. */
 export function onView(g: MembershipGhost, view: View): void {
   const other = g.chosen.get(view.epoch) ?? g.views.get(view.epoch);
   if (other !== undefined && !sameView(other, view))
@@ -68,7 +66,7 @@ export function onView(g: MembershipGhost, view: View): void {
   g.views.set(view.epoch, view);
 }
 
-/** M1 and M3: a node has learned that a view was chosen. */
+/** Checks invariants M1 and M3 when a node learns that a view was chosen. */
 export function onChosen(g: MembershipGhost, _node: NodeId, event: ProtocolEvent): void {
   const view = event.detail as View;
   const other = g.chosen.get(view.epoch);
@@ -82,19 +80,20 @@ export function onChosen(g: MembershipGhost, _node: NodeId, event: ProtocolEvent
   if (wrong !== undefined) breaks(g, 'M3', `epoch ${view.epoch}: ${wrong}`);
 }
 
-/** What is wrong with `view` as the successor of `before` (M3). */
+/** Returns the reason why `view` is not a valid successor of `before` (invariant M3), if there is one. */
 function chainFault(before: View, view: View): string | undefined {
   const was = new Set([...before.full, ...before.shadow].map(refName));
   if (!before.full.some((ref) => view.full.some((kept) => refName(kept) === refName(ref))))
-    return 'no full member of the view before';
+    return 'no full member of the previous view remains';
   for (const ref of [...view.full, ...view.shadow]) {
     if (was.has(refName(ref))) continue;
-    if (ref.inc <= (before.maxInc[ref.id] ?? 0)) return `${refName(ref)} returned`;
+    if (ref.inc <= (before.maxInc[ref.id] ?? 0))
+      return `the removed incarnation ${refName(ref)} rejoined`;
   }
   for (const [id, inc] of Object.entries(before.maxInc))
-    if ((view.maxInc[Number(id)] ?? 0) < inc) return `the highest incarnation of ${id} fell`;
+    if ((view.maxInc[Number(id)] ?? 0) < inc) return `the highest incarnation of ${id} decreased`;
   for (const [id, gen] of Object.entries(view.gen))
-    if (gen < (before.gen[Number(id)] ?? 0)) return `the generation of ${id} fell`;
+    if (gen < (before.gen[Number(id)] ?? 0)) return `the generation of ${id} decreased`;
   return undefined;
 }
 

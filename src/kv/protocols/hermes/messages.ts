@@ -1,6 +1,6 @@
 /**
- * Messages of the data path (paper §3.2). All carry the epoch of their sender and are
- * dropped in any other. The sender is the identity of the link, not a field.
+ * The messages of the data path (§3.2 of the paper). Each carries its sender's epoch and is dropped in any other. The
+ * sender is identified by the link rather than by a field.
  */
 import type { Bytes, Key, NodeRef } from '../../../base/operation.ts';
 import type { Part } from '../copying.ts';
@@ -13,54 +13,56 @@ interface OfKey {
   readonly ts: Ts;
 }
 
-/** Invalidate: "the key has this value at this time; do not serve older ones". */
+/** An invalidation, which carries the new value and stops the receiver from serving older ones. */
 export interface Inv extends OfKey {
   readonly kind: 'INV';
-  /** The update is a read-modify-write: it may lose against a concurrent one (R-3.7). */
+  /** Whether the update is a read-modify-write, which may lose to a concurrent update (R-3.7). */
   readonly rmw: boolean;
   readonly value: Bytes | null;
-  /** A replay or a retransmission: the sender is waiting, and may need help. */
+  /**
+   * Whether this is a replay or a retransmission, in which case the sender may need a newer update to make progress.
+   */
   readonly re: boolean;
 }
 
-/** "I invalidated the key up to this time." */
+/** An acknowledgement that the sender has invalidated the key up to this timestamp. */
 export interface Ack extends OfKey {
   readonly kind: 'ACK';
-  /** My own timestamp was already higher: I never passed through yours (R-2.6). */
+  /** Whether the sender's timestamp was already higher, so that it never held this one (R-2.6). */
   readonly sup: boolean;
 }
 
-/** "Every member has this value: serve it." */
+/** A validation: every member has this version, so it may be served. */
 export interface Val extends OfKey {
   readonly kind: 'VAL';
 }
 
-/** A shadow asks a full member for the keys after `cursor` (null: from the first). */
+/** A shadow's request to a full member for the keys after `cursor`, or from the first key if it is null. */
 export interface ChunkRequest {
   readonly kind: 'CHUNK_REQ';
   readonly epoch: number;
   readonly cursor: Key | null;
 }
 
-/** A key as its source holds it. */
+/** The source's record of a key. */
 export interface ChunkItem {
   readonly key: Key;
   readonly ts: Ts;
   readonly value: Bytes | null;
   readonly rmw: boolean;
-  /** The source may serve it: its timestamp is committed. */
+  /** Whether the key is Valid at the source, meaning that its timestamp is committed. */
   readonly valid: boolean;
   readonly lastWriter: NodeRef;
 }
 
 export type Chunk = Part<ChunkItem> & { readonly kind: 'CHUNK'; readonly epoch: number };
 
-/** Messages about one key. */
+/** The messages that concern a single key. */
 export type KeyMessage = Inv | Ack | Val;
 
 export type HermesMessage = KeyMessage | ChunkRequest | Chunk;
 
-/** One line: kind, key, timestamp, then what is out of the ordinary. */
+/** Formats a message as its kind, key and timestamp, followed by any flags that are set. */
 export function showMessage(m: HermesMessage): string {
   const epoch = m.epoch === 1 ? '' : ` epoch ${m.epoch}`;
   const head =

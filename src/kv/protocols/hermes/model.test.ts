@@ -1,4 +1,4 @@
-/** Hermes in small configurations: right with our rules, wrong with any of them switched off. */
+/** Model-checks small configurations of Hermes, which must be correct with all rules and incorrect without any one. */
 import { describe, expect, test } from 'vitest';
 import { cases } from '../../../base/cases.case.ts';
 import { hermes } from './hermes.ts';
@@ -13,11 +13,11 @@ function boundsOf(name: string): Bounds {
   return parseConfiguration(name, hermes) as Bounds;
 }
 
-/** The others of the table: `node bench/explore.ts table`. */
+/** `node bench/explore.ts table` explores the larger configurations. */
 const SMALL = ROWS.filter(({ states = Infinity }) => states <= cases(8_000));
 
 test.each(SMALL)(
-  '$name has $states states, all as they should be',
+  '$name has $states states and no violation',
   { timeout: 90_000 },
   async ({ name, states }) => {
     const { valid, search } = await explore(hermesModel(boundsOf(name)));
@@ -25,7 +25,7 @@ test.each(SMALL)(
   },
 );
 
-test('the names of the table are names of configurations, others are not', () => {
+test('parses the configuration names in the table and rejects invalid ones', () => {
   for (const { name } of ROWS) expect(parseConfiguration(name, hermes), name).toBeDefined();
   for (const name of ['', '3', '0-w1', '3-w1111', '3-w', '3-q1', '3-rem', 'tla-2x1', '3-w1-'])
     expect(parseConfiguration(name, hermes)?.writes.length ?? 0, name).toBe(0);
@@ -40,20 +40,20 @@ test('the names of the table are names of configurations, others are not', () =>
   });
 });
 
-describe('states that are left out change no verdict', () => {
+describe('the reduction does not change any verdict', () => {
   test.each([
     ['2-w11', 243],
     ['2-r11', 79],
     ['2-w11-r10', 2479],
     ['3-r11', 12_920],
-  ])('%s: all %i states are right', async (name, states) => {
+  ])('%s has %i states and no violation', async (name, states) => {
     const { valid, search } = await explore(hermesModel({ ...boundsOf(name), reduce: false }));
     expect([valid, search.distinct]).toEqual([true, states]);
   });
 });
 
-describe('nor do letters that are left out', () => {
-  /** The model with every letter for ever in its inbox. */
+describe('dropping obsolete messages does not change any verdict', () => {
+  /** Builds the model in which every message stays in its inbox forever. */
   const whole = (bounds: Bounds): Model => {
     const model = hermesModel({ ...bounds, reduce: false });
     const { forget } = model.abstraction;
@@ -63,12 +63,12 @@ describe('nor do letters that are left out', () => {
   test.each([
     ['2-w11', 1263],
     ['2-r11', 211],
-  ])('%s: all %i states are right', async (name, states) => {
+  ])('%s has %i states and no violation', async (name, states) => {
     const { valid, search } = await explore(whole(boundsOf(name)));
     expect([valid, search.distinct]).toEqual([true, states]);
   });
 
-  test.each(['published-rmw', 'ack-stale-rmw', 'write-plus-one'])('%s is found', async (bug) => {
+  test.each(['published-rmw', 'ack-stale-rmw', 'write-plus-one'])('detects %s', async (bug) => {
     const bounds = { ...boundsOf('2-w11-r11'), bugs: [bug] };
     const steps = await Promise.all(
       [whole(bounds), hermesModel(bounds)].map(async (model) => {
@@ -81,7 +81,7 @@ describe('nor do letters that are left out', () => {
   });
 });
 
-/** Zoo number, configuration, steps of the shortest way to a state that breaks an invariant. */
+/** Each row has the bug number, the configuration and the length of the shortest counterexample. */
 const BUGS = [
   ['M1', '3-w1', 3],
   ['M2', '3-w1', 1],
@@ -108,8 +108,8 @@ const BUGS = [
   ['M30', '3-w11', 9],
 ] as const;
 
-describe('planted bugs', () => {
-  test.each(BUGS)('%s in %s after %i steps', async (zoo, name, steps) => {
+describe('injected bugs', () => {
+  test.each(BUGS)('detects %s in %s after %i steps', async (zoo, name, steps) => {
     const bug = hermes.bugs.find((known) => known.zoo === zoo)!;
     const bounds = boundsOf(name);
     const options = { ...bounds.options, ...bug.options };
@@ -121,7 +121,7 @@ describe('planted bugs', () => {
   });
 });
 
-test.each(['dfs', 'random'] as const)('%s finds them too, on some path', async (order) => {
+test.each(['dfs', 'random'] as const)('detects the bugs with search order %s', async (order) => {
   for (const reduce of [true, false]) {
     const bounds = { ...boundsOf('3-w11'), bugs: ['validate-current'], reduce };
     const found = await explore(hermesModel(bounds), { order, limits: { walks: 2000 } });
@@ -130,7 +130,7 @@ test.each(['dfs', 'random'] as const)('%s finds them too, on some path', async (
   }
 });
 
-test('clients alone see that the published rules are wrong', async () => {
+test('detects the bugs of the published rules from client responses alone', async () => {
   const bounds = { ...boundsOf('2-w11-r10'), bugs: ['published-rmw'] };
   const found = await explore(hermesModel({ ...bounds, invariants: ['linearizable'] }));
   expect(found.counterexample?.violation.name).toBe('linearizable');
@@ -147,7 +147,7 @@ test('clients alone see that the published rules are wrong', async () => {
   ]);
 });
 
-test('in a bag a message that may not be lost arrives', async () => {
+test('delivers every message in a bag network that allows no losses', async () => {
   const bag = { ...boundsOf('2-w1'), network: 'bag' } as const;
   const safe = await explore(hermesModel(bag));
   const lossy = await explore(hermesModel({ ...bag, loss: 1, dup: 1, resends: 1 }));

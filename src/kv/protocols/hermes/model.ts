@@ -1,6 +1,4 @@
-/**
- * The data path of Hermes as a model. Membership itself is scripted: the environment is it.
- */
+/** The explorer's model of the Hermes data path. The environment takes the place of the membership service. */
 import type { NodeId } from '../../../base/operation.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { boundedModel } from '../model/bounded-model.ts';
@@ -17,17 +15,17 @@ import { compareTs } from './timestamp.ts';
 
 type State = ReplicaState<undefined>;
 
-/** Throws a `UserError` on reads as requests of their own: of Hermes all reads are made, always. */
+/** Throws a `UserError` if the bounds include reads, because the model already probes every key after every step. */
 export function hermesModel(
   bounds: Bounds,
 ): Model<State, HermesMessage, ScriptedCommand, HermesGhost, ViewsSoFar> {
   if (bounds.reads.some((count) => count > 0))
     throw new UserError(
-      'Reads of Hermes send no message: every node is asked for every key after each step.',
-      'Leave --reads out.',
+      'Hermes reads are local, so the explorer already reads every key at every node after each step.',
+      'Omit --reads.',
     );
   const updates = clientRequests(bounds);
-  // Eager replays are replays at any time that come at once; without chance there are no virtual ids.
+  // Eager replays are a special case of replays at any time. Without randomness there are no virtual ids.
   const eagerReplays = bounds.replays === 'any' ? 0 : 64;
   const options = { x1: false, x3: false, retry: false, eagerReplays, ...bounds.options };
   return {
@@ -50,7 +48,7 @@ export function hermesModel(
   };
 }
 
-/** Bugs through which a message of an old epoch or timestamp does something. */
+/** The bugs that let a message with an old epoch or timestamp have an effect. */
 const UNDEAD = [
   'epoch-not-checked',
   'chunk-from-old-epoch',
@@ -60,7 +58,10 @@ const UNDEAD = [
   'no-tie-break',
 ];
 
-/** Epochs and timestamps of a node only grow, and a Valid key is never again Invalid at its timestamp. */
+/**
+ * Identifies obsolete messages. A node's epoch and timestamps only grow, and a validated timestamp is never
+ * invalidated.
+ */
 function isDead(m: HermesMessage, { core }: State): boolean {
   if (m.epoch < (core.installed?.view.epoch ?? 0)) return true;
   if (m.kind !== 'ACK' && m.kind !== 'VAL') return false;
@@ -77,20 +78,20 @@ function abstractionOf(bounds: Bounds): Abstraction<State, HermesMessage> {
     forget({ core }) {
       core.transfer &&= { ...core.transfer, keys: 0, of: 0 };
       for (const rec of core.keys.values()) {
-        // Only eager replays ask who wrote last; how often an INV was repeated only sets a wait.
+        // Only eager replays use the last writer, and the retransmission count affects only timeouts.
         if (bounds.replays === 'any') rec.lastWriter = core.self;
         if (rec.pend !== undefined) rec.pend.resent = 0;
       }
     },
     ...(strict && { dead: isDead }),
-    // A node that needs help is helped by a repeated INV, and does the same otherwise.
+    // A retransmitted INV subsumes the original: it has the same effect and may also trigger help.
     stronger: (m) => (m.kind === 'INV' && !m.re ? { ...m, re: true } : undefined),
   };
 }
 
-/** Nodes that make no timestamps: nothing but their ids tells them apart. */
+/** Returns the nodes that issue no updates. They differ only by id and are therefore symmetric. */
 function idle(bounds: Bounds): readonly (readonly NodeId[])[] {
-  // A shadow chooses its source by position; that bug lets everybody make timestamps.
+  // A shadow chooses its source by position, and with this bug every node generates timestamps.
   if (bounds.restarts > 0 || bounds.bugs.includes('replay-new-timestamp')) return [];
   const members = Array.from({ length: bounds.nodes }, (_, id) => id);
   const alike = members.filter((id) => !bounds.writes[id] && !bounds.rmws[id]);

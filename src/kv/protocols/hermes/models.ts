@@ -1,4 +1,4 @@
-/** The small worlds of Hermes that the explorer looks at: its data path, and the published specifications. */
+/** The explorer's models of Hermes: its data path and the published TLA+ specifications. */
 import type { Model, Models } from '../model/model.ts';
 import { hermesModel } from './model.ts';
 import { tlaBounds, tlaModel } from './tla/tla-model.ts';

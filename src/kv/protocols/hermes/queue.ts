@@ -1,11 +1,11 @@
-/** Who waits for a key: order, bounds, coalescing. */
+/** The per-key request queues, with their ordering, limits and write coalescing. */
 import { failure } from '../results.ts';
 import { answer } from './answers.ts';
 import { type Core, type KeyRec, type Request, type Waiting, waitingOf } from './state.ts';
 
 /**
- * Puts a request at the end of its queue. A write behind a waiting write joins it: both become one
- * update and share one place. False: there is no room, and the request was refused.
+ * Appends a request to its queue. A write that follows a queued write is coalesced with it into one entry. Returns
+ * false if the queue is full, in which case the request has been rejected.
  */
 export function enqueue(s: Core, request: Request): boolean {
   const waiting = waitingOf(request.rec);
@@ -31,27 +31,27 @@ function places(waiting: Waiting): number {
   return waiting.reads.length + waiting.updates.length + waiting.backoffs.length;
 }
 
-/** Takes all waiting reads. */
+/** Removes and returns all queued reads. */
 export function takeReads(s: Core, waiting: Waiting): Request[] {
   const reads = waiting.reads.splice(0);
   s.queued -= reads.length;
   return reads;
 }
 
-/** Takes the update at the head: one request, or the writes that became one. */
+/** Removes the first queued update, which is one request or a group of coalesced writes. */
 export function takeUpdate(s: Core, waiting: Waiting): void {
   waiting.updates.shift();
   s.queued--;
 }
 
-/** A further attempt goes to the head: it has waited longest. */
+/** Queues a retry at the front, because it has waited longest. */
 export function enqueueFirst(s: Core, request: Request): void {
   request.phase = 'waiting';
   s.queued++;
   waitingOf(request.rec).updates.unshift([request]);
 }
 
-/** Takes out a request that is not issued. */
+/** Removes a request that has not been issued. */
 export function withdraw(s: Core, request: Request): void {
   const waiting = request.rec.waiting;
   if (waiting === undefined) return;
@@ -69,14 +69,14 @@ export function withdraw(s: Core, request: Request): void {
   s.queued--;
 }
 
-/** Removes one item; false if it is not there. */
+/** Removes an item from an array. Returns false if it is absent. */
 export function remove<T>(items: T[], item: T): boolean {
   const at = items.indexOf(item);
   if (at >= 0) items.splice(at, 1);
   return at >= 0;
 }
 
-/** Does somebody wait for more than the key's state gives? Asked in state I. */
+/** Reports whether any request is blocked on this Invalid key. */
 export function isAwaited(s: Core, rec: KeyRec): boolean {
   const waiting = rec.waiting;
   if (waiting === undefined) return false;
@@ -84,7 +84,7 @@ export function isAwaited(s: Core, rec: KeyRec): boolean {
   return doomed || waiting.reads.length > 0 || waiting.updates.length > 0;
 }
 
-/** Nobody waits any more: the record is dropped. */
+/** Frees the key's queues if they are empty. */
 export function dropIfEmpty(rec: KeyRec): void {
   const waiting = rec.waiting;
   if (waiting !== undefined && places(waiting) === 0 && waiting.doomed === undefined)

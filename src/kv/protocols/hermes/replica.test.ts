@@ -16,7 +16,7 @@ import { ownerOf } from './timestamp.ts';
 
 type Sent = { from: NodeRef; to: number; message: HermesMessage };
 
-/** Some replicas and the messages between them, which move when a test says so. */
+/** A group of replicas whose messages are delivered only when the test says so. */
 class Cluster {
   readonly states;
   readonly flights: Sent[] = [];
@@ -87,7 +87,7 @@ class Cluster {
     this.#step(node, { kind: 'timer', timer });
   }
 
-  /** Delivers in order until nothing is under way. */
+  /** Delivers messages in order until none are in flight. */
   settle(): void {
     for (let next = this.flights.shift(); next !== undefined; next = this.flights.shift())
       this.message(next.to, next.from, next.message);
@@ -99,7 +99,7 @@ const set = (value: string, key = 'k'): Command => ({ f: 'set', key, value: b(va
 const get = (key = 'k'): Command => ({ f: 'get', key });
 
 describe('message counts', () => {
-  test.each([2, 3, 5, 7])('%i nodes: a write answers after n−1 INV and n−1 ACK', (n) => {
+  test.each([2, 3, 5, 7])('a write on %i nodes completes after n−1 INVs and n−1 ACKs', (n) => {
     const c = new Cluster(n);
     const id = c.request(0, set('a'));
     expect(c.flights.map((f) => f.message.kind)).toEqual(Array(n - 1).fill('INV'));
@@ -114,13 +114,13 @@ describe('message counts', () => {
     expect(c.sent).toBe(3 * (n - 1));
   });
 
-  test('the same INV goes to all: a host encodes it once', () => {
+  test('sends the same INV object to all peers so that the host encodes it once', () => {
     const c = new Cluster(5);
     c.request(0, set('a'));
     expect(new Set(c.flights.map((f) => f.message)).size).toBe(1);
   });
 
-  test('a Valid read sends nothing, of a written key and of one never written', () => {
+  test('sends no messages for a read of a Valid or unwritten key', () => {
     const c = new Cluster(3);
     c.request(0, set('a'));
     c.settle();
@@ -142,7 +142,7 @@ describe('message counts', () => {
     expect(c.sent).toBe(2 * keys.length);
   });
 
-  test('a node alone completes at once', () => {
+  test('completes a write immediately on a single node', () => {
     const c = new Cluster(1);
     expect(c.answers.get(c.request(0, set('a')))).toEqual([{ type: 'done' }]);
     const add = c.request(0, { f: 'add', key: 'n', delta: 5n });
@@ -151,13 +151,13 @@ describe('message counts', () => {
   });
 });
 
-test('a write never fails by conflict, at any contention; the replicas agree in the end', () => {
+test('never fails a write under contention, and the replicas converge', () => {
   fc.assert(
     fc.property(fc.array(fc.nat(4), { minLength: 5, maxLength: 60 }), fc.nat(), (at, seed) => {
       const c = new Cluster(5, { seed });
       const ids = at.map((node, i) => {
         const id = c.request(node, set(`v${i}`));
-        // Some of what is under way arrives between two requests.
+        // Deliver some of the in-flight messages between requests.
         for (let n = (i * 7 + seed) % 4; n > 0 && c.flights.length > 0; n--) {
           const [next] = c.flights.splice((i * 13) % c.flights.length, 1);
           c.message(next!.to, next!.from, next!.message);
@@ -174,7 +174,7 @@ test('a write never fails by conflict, at any contention; the replicas agree in 
   );
 });
 
-test('acknowledgements of ids above 31 count like all others', () => {
+test('counts acknowledgements from node ids above 31', () => {
   const c = new Cluster(64);
   const id = c.request(40, set('a'));
   const invs = c.flights.splice(0);
@@ -187,14 +187,14 @@ test('acknowledgements of ids above 31 count like all others', () => {
   expect(c.answers.get(id)).toEqual([{ type: 'done' }]);
 });
 
-test('with O3 and 64 nodes the last acknowledgement validates', () => {
+test('validates on the last acknowledgement with O3 and 64 nodes', () => {
   const c = new Cluster(64, { options: { o3: true } });
   c.request(3, set('a'));
   c.settle();
   expect(c.states.every((s) => hermes.peek(s, 'k').state === 'V')).toBe(true);
 });
 
-test('O2 draws virtual ids of the node; without it, and without chance, there is one', () => {
+test('draws random virtual ids with O2, and uses a single id without O2 or without a seed', () => {
   const drawn = (config: Partial<Config>) => {
     const c = new Cluster(2, config);
     for (let i = 0; i < 200; i++) c.request(1, set('a', `k${i}`));
@@ -207,7 +207,7 @@ test('O2 draws virtual ids of the node; without it, and without chance, there is
   expect(drawn({ seed: undefined })).toBe(1);
 });
 
-test('W (rmw), VAL of its timestamp: the update is committed, and answered', () => {
+test('commits and completes a pending read-modify-write on a VAL for its timestamp', () => {
   const c = new Cluster(2, { seed: undefined });
   const id = c.request(0, { f: 'append', key: 'k', value: b('x') });
   const { ts } = c.flights[0]!.message as Inv;
@@ -216,7 +216,7 @@ test('W (rmw), VAL of its timestamp: the update is committed, and answered', () 
   expect(hermes.peek(c.states[0]!, 'k').state).toBe('V');
 });
 
-test('a restarted node is in no view: it refuses everything, and says so', () => {
+test('rejects all requests at a restarted node that is not in a view', () => {
   const c = new Cluster(3, {}, [1, 1, 2]);
   c.request(0, set('a'));
   c.settle();
@@ -228,7 +228,7 @@ test('a restarted node is in no view: it refuses everything, and says so', () =>
   expect(hermes.peek(c.states[2]!, 'k')).toEqual({ value: null, ts: '0', state: 'I' });
 });
 
-test('answered requests are forgotten, however long the oldest waits', () => {
+test('frees completed requests even while the oldest is still pending', () => {
   const c = new Cluster(2);
   c.request(0, set('stuck', 'stuck'));
   c.flights.length = 0;
@@ -257,7 +257,7 @@ test('status counts keys by state', () => {
   expect(hermes.machine.status(c.states[1]!, 0).keys).toMatchObject({ V: 1, I: 1 });
 });
 
-test('status tells keys that hold a value from those that were deleted', () => {
+test('status distinguishes keys with a value from deleted keys', () => {
   const c = new Cluster(2);
   const present = (): unknown[] => c.states.map((s) => hermes.machine.status(s, 0).keys['present']);
   for (const key of ['a', 'b', 'c']) c.request(0, set('x', key));
@@ -272,7 +272,7 @@ test('status tells keys that hold a value from those that were deleted', () => {
   expect(hermes.machine.status(loaded, 0).keys['present']).toBe(2);
 });
 
-test('nobody listens: no event is built but that of a view, which every log tells', () => {
+test('emits only view events when events are disabled', () => {
   const quiet: Effects<HermesMessage, never> = {
     ...NO_EFFECTS,
     event({ type }) {
@@ -300,7 +300,7 @@ test('nobody listens: no event is built but that of a view, which every log tell
   step({ kind: 'timer', timer: 'retransmit k' });
 });
 
-/** Whatever a peer may send within the codec, about one key. */
+/** Generates any message about one key that the codec can represent. */
 const ts = fc.record({ v: fc.nat(4), c: fc.nat(3), g: fc.nat(2) });
 const head = { key: fc.constant('k'), epoch: fc.integer({ min: 0, max: 2 }), ts };
 const anything: fc.Arbitrary<HermesMessage> = fc.oneof(
@@ -323,7 +323,7 @@ const input = fc.oneof(
   }),
 );
 
-test('a step is total on whatever peers send, and no request is answered twice', () => {
+test('never throws on arbitrary peer messages and never responds twice', () => {
   const commands: Command[] = [
     get(),
     set('a'),
@@ -354,7 +354,7 @@ test('a step is total on whatever peers send, and no request is answered twice',
   );
 });
 
-describe('the port of a membership', () => {
+describe('the membership interface', () => {
   interface Probe {
     readonly kind: 'PROBE';
   }
@@ -400,7 +400,7 @@ describe('the port of a membership', () => {
   };
   const from = { id: 1, inc: 1 };
 
-  test('its messages, timers, durable and admin go to it, hints too; its state is saved', () => {
+  test('routes messages, timers, durability notices, admin commands and hints to the membership, and saves its state', () => {
     let s = machine.init(config, { incarnation: 1, records: [] }, 0, out);
     expect(log.splice(0)).toEqual(['membership tick']);
     machine.step(s, { kind: 'message', from, message: { kind: 'PROBE' } }, 0, out);
@@ -419,7 +419,7 @@ describe('the port of a membership', () => {
     expect(told.splice(0)).toEqual(['behind 4 from 1', 'suspect 1/1']);
   });
 
-  test('the lease ends when it says', () => {
+  test('ends the lease at the time that the membership sets', () => {
     const s = machine.init(config, { incarnation: 1, records: [] }, 0, out);
     log.length = 0;
     machine.step(s, { kind: 'request', id: 1, command: get(), deadlineUs: Infinity }, 999, out);
@@ -430,15 +430,15 @@ describe('the port of a membership', () => {
   });
 });
 
-describe('what commands list', () => {
-  test('protocols by name', () => {
+describe('protocol metadata', () => {
+  test('looks up protocols by name', () => {
     expect(PROTOCOL_NAMES).toContain('hermes');
     expect(PROTOCOL_NAMES.every((name) => loadProtocol(name)?.name === name)).toBe(true);
     expect(loadProtocol('nobody')).toBeUndefined();
     expect(loadProtocol('toString')).toBeUndefined();
   });
 
-  test('bugs have names and numbers of their own, and name options that exist', () => {
+  test('gives every bug a unique name and number, and only existing options', () => {
     const names = HERMES_BUGS.map((bug) => bug.name);
     expect(new Set(names).size).toBe(names.length);
     expect(new Set(HERMES_BUGS.map((bug) => bug.zoo)).size).toBe(names.length);

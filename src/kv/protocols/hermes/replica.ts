@@ -1,4 +1,4 @@
-/** The data path of Hermes, as a replica takes it. */
+/** Adapts the Hermes data path to the generic replica. */
 import type { DataRules, Replica } from '../replica.ts';
 import { onRequest } from './admission.ts';
 import { note } from './answers.ts';
@@ -46,7 +46,7 @@ export const HERMES_DATA: DataRules<Core, HermesMessage, HermesGhost> = {
   concerns: CONCERNS,
 };
 
-/** Planted bug M28: what the life before held is held by this one too, as Invalid. */
+/** Implements bug M28: the new incarnation keeps the keys of the previous one, in state Invalid. */
 function keepKeys(former: Core, core: Core): void {
   for (const { key, ts, value, rmw, lastWriter } of former.keys.values()) {
     const rec = recordOf(core, key);
@@ -56,7 +56,7 @@ function keepKeys(former: Core, core: Core): void {
   }
 }
 
-/** Asked for every message: faster than a look into a set. */
+/** This runs for every message, and a switch is faster than a set lookup. */
 function isOwn(message: { readonly kind: string }): message is HermesMessage {
   switch (message.kind as HermesMessage['kind']) {
     case 'INV':

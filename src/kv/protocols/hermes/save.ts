@@ -1,6 +1,6 @@
 /**
- * State as canonical bytes: equal states give equal bytes. Keys are sorted, requests are numbered by
- * their place in the list of open ones. Counters are not part of the state.
+ * Serializes the state so that equal states have equal bytes. Keys are sorted, and requests are numbered by their index
+ * in the list of pending requests. Counters are not saved.
  */
 import type { HermesTiming } from './timing.ts';
 import type { Reader, Writer } from '../../../base/bytes.ts';
@@ -56,7 +56,7 @@ export function saveCore(s: Core, w: Writer): void {
   if (s.bugs['node-wide-version']) TS.write(w, s.lastInv);
 }
 
-/** Reads what `saveCore` wrote. The sink and the hints are set by the next step. */
+/** Reads what `saveCore` wrote. The next step sets the effects sink and the hints. */
 export function loadCore(r: Reader, config: Config<HermesTiming>): Core {
   const s = newCore(config, r.uint());
   s.nowUs = r.uint();
@@ -83,7 +83,7 @@ const TRANSFER = struct<Transfer>({
   attempts: UINT,
 });
 
-/** Time in µs; `Infinity` has its own mark. */
+/** Encodes a time in µs, with a separate flag for `Infinity`. */
 const TIME: Form<number> = {
   write(w, us) {
     w.bool(us === Infinity);
@@ -101,7 +101,7 @@ const REQUEST = struct<Omit<Request, 'rec'>>({
   retryAtUs: UINT,
 });
 
-/** What every key has; what only some have stands behind it. */
+/** The fields that every key has. Optional fields follow them. */
 const KEY = struct<Pick<KeyRec, 'value' | 'ts' | 'rmw' | 'state' | 'lastWriter' | 'replayArmed'>>({
   value: VALUE,
   ts: TS,

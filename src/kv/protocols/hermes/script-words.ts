@@ -1,4 +1,4 @@
-/** Hermes in transcripts: keys with their states and timestamps, and what happens inside a node. */
+/** Describes Hermes in script transcripts: the state and timestamp of each key, and a node's internal events. */
 import { nodeName } from '../../../base/node-name.ts';
 import type { NodeRef } from '../../../base/operation.ts';
 import type { ProtocolEvent } from '../machine.ts';
@@ -27,14 +27,14 @@ const SHOWN: ScriptWords<State> = {
   event: (event) => EVENTS[event.type]?.(event),
   noted: ({ type }) => ['doom', 'abort', 'retry', 'replay', 'help'].includes(type),
   ...QUIET,
-  // Requests wait for ever, so that a transcript shows what the membership does, and nothing else.
+  // Only membership timers run, so requests never time out and the transcript shows just the membership's behaviour.
   runs: (timer) => timer.startsWith(MEMBERSHIP_TIMER),
 };
 
-/** With the membership that decides by itself. */
+/** The script dialect for Hermes with the reliable membership service. */
 export const HERMES_SCRIPT: ScriptWords<State> = { ...SHOWN, words: MEMBERSHIP_WORDS };
 
-/** Where the script is the membership. */
+/** The script dialect for the data path alone, where the script installs the views. */
 export const DATA_PATH_SCRIPT: ScriptWords<State> = { ...SHOWN, words: SCRIPTED_WORDS };
 
 function sorted(recs: Iterable<KeyRec>): KeyRec[] {
@@ -52,17 +52,17 @@ function full(rec: KeyRec): string {
   const queue = (waiting?.reads.length ?? 0) + (waiting?.updates.length ?? 0);
   const doomed = waiting?.doomed === undefined ? '' : `, doomed ${printTs(waiting.doomed.ts)}`;
   const last = `last writer ${nodeName(rec.lastWriter.id)}`;
-  return `${brief(rec)} =${showValue(rec.value)}, ${last}${queue > 0 ? `, ${queue} wait` : ''}${doomed}`;
+  return `${brief(rec)} =${showValue(rec.value)}, ${last}${queue > 0 ? `, ${queue} waiting` : ''}${doomed}`;
 }
 
-/** Events that a transcript shows; the others follow from messages and states. */
+/** The events that appear in transcripts. The others can be inferred from messages and states. */
 const EVENTS: Readonly<Record<string, (event: ProtocolEvent) => string>> = {
   suspect: ({ detail }) => `suspects ${nodeName((detail as NodeRef).id)}`,
   drop: ({ detail }) => `drops ${showMessage(detail as HermesMessage)}`,
   leave: () => 'is removed',
   chosen: ({ detail }) => `learns ${printView(detail as View)}`,
   retire: () => 'stops serving',
-  retry: (event) => `tries${op(event)} again`,
+  retry: (event) => `retries${op(event)}`,
   abort: (event) => `aborts ${event.ts}${op(event)}`,
   doom: (event) => `dooms ${event.ts}${op(event)}`,
   replay: ({ ts }) => `replays ${ts}`,

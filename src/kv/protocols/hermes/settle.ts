@@ -1,6 +1,6 @@
 /**
- * The end of every step: whoever waits for a key that changed is served as far as its state allows
- * (R-2.4, R-2.7, R-3.4), and the replay timer is set where nothing else will move the key.
+ * Runs at the end of every step. It serves the waiters of each changed key as far as the key's state allows (R-2.4,
+ * R-2.7, R-3.4), and arms the replay timer for keys that would otherwise stay blocked.
  */
 import { admit } from './admission.ts';
 import { EXPIRED } from '../in-view.ts';
@@ -20,12 +20,12 @@ import {
   touch,
 } from './state.ts';
 
-/** Settles every key that this step touched. Settling may touch keys again, never without end. */
+/** Settles every key that this step touched. Settling may touch keys again, but always terminates. */
 export function settle(s: Core): void {
   const { unsettled } = s;
   do {
     for (let i = 0; i < unsettled.length; i++) settleKey(s, unsettled[i] as KeyRec);
-    // One by one: to set the length leaves optimised code.
+    // Assigning `length` would deoptimize this function, so the elements are popped one by one.
     while (unsettled.length > 0) unsettled.pop();
     if (s.eager.length > 0) replayEagerly(s);
   } while (unsettled.length > 0);
@@ -43,7 +43,7 @@ function settleKey(s: Core, rec: KeyRec): void {
   watch(s, installed, rec);
 }
 
-/** The key is Valid: the fate of a doomed read-modify-write is known, and reads are answered. */
+/** Resolves a doomed read-modify-write and serves the queued reads of a Valid key. */
 function serveReads(s: Core, rec: KeyRec, waiting: Waiting): void {
   if (waiting.doomed !== undefined) resolveDoomed(s, rec, waiting, waiting.doomed);
   if (waiting.reads.length === 0) return;
@@ -56,23 +56,23 @@ function serveReads(s: Core, rec: KeyRec, waiting: Waiting): void {
   }
 }
 
-/** Issues updates from the head of the queue until one is out. */
+/** Issues queued updates until one of them is pending. */
 function serveUpdates(s: Core, installed: Installed, rec: KeyRec, waiting: Waiting): void {
   while (rec.pend === undefined) {
     const head = waiting.updates[0];
     if (head === undefined) return;
     expireOverdue(s, head);
     if (head.length === 0) {
-      // Nothing is left of it to issue.
+      // All requests in this entry have expired.
     } else if (!operational(s)) {
       for (const request of head) answer(s, request, refusal(s));
     } else if (!admit(s, installed, rec, head)) return;
     takeUpdate(s, waiting);
-    // Alone in the view an update completes at once, and its readers may have been waiting.
+    // In a single-node view an update completes immediately, and reads may have been waiting for it.
   }
 }
 
-/** The timer may be late: what is over its deadline is not begun. */
+/** Fails requests that are past their deadline, because the deadline timer may fire late. */
 function expireOverdue(s: Core, group: Request[]): void {
   for (const request of group.filter(({ deadlineUs }) => deadlineUs <= s.nowUs)) {
     remove(group, request);
@@ -82,8 +82,8 @@ function expireOverdue(s: Core, group: Request[]): void {
 }
 
 /**
- * R-3.4: the key is Valid above the read-modify-write, so nobody can commit it any more. It is
- * tried again after a random wait, or reported aborted.
+ * R-3.4: the key is Valid at a higher timestamp, so the read-modify-write can no longer commit. It is retried after a
+ * random backoff, or reported as aborted.
  */
 function resolveDoomed(s: Core, rec: KeyRec, waiting: Waiting, doomed: Doomed): void {
   const { request } = doomed;
@@ -102,7 +102,7 @@ function resolveDoomed(s: Core, rec: KeyRec, waiting: Waiting, doomed: Doomed): 
   }
 }
 
-/** One round trip, doubled with each attempt, at most 64; half of it up or down by chance. */
+/** Returns an exponential backoff of one to 64 round trips, with ±50% jitter. */
 function backoffUs(s: Core, attempts: number): number {
   const us = Math.max(1, s.roundTripUs) * Math.min(2 ** (attempts - 1), 64);
   return s.random === undefined ? us : Math.ceil(us / 2) + s.random.below(us + 1);
@@ -113,7 +113,7 @@ function armRetry(s: Core, rec: KeyRec, waiting: Waiting): void {
   s.out.setTimer(`retry ${rec.key}`, Math.max(1, first - s.nowUs));
 }
 
-/** Timer `retry`: the wait of at least one read-modify-write is over. */
+/** Handles the `retry` timer, which fires when the backoff of at least one read-modify-write has elapsed. */
 export function onRetry(s: Core, rec: KeyRec): void {
   const waiting = rec.waiting;
   if (waiting === undefined || waiting.backoffs.length === 0) return;
@@ -128,7 +128,7 @@ export function onRetry(s: Core, rec: KeyRec): void {
   touch(s, rec);
 }
 
-/** Sets or clears the replay timer: it runs while somebody waits on an Invalid key (trigger a). */
+/** Keeps the replay timer armed exactly while a request is blocked on an Invalid key (trigger a). */
 function watch(s: Core, installed: Installed, rec: KeyRec): void {
   const stuck = isReplayable(s, installed, rec);
   if (stuck && isOrphan(installed, rec)) s.eager.push(rec);
@@ -139,26 +139,26 @@ function watch(s: Core, installed: Installed, rec: KeyRec): void {
   else s.out.cancelTimer(replayTimer(rec));
 }
 
-/** Staggered by rank, so that one node's replay serves the others (storm control). */
+/** The timeout is staggered by rank so that one node's replay unblocks the others, which avoids replay storms. */
 function replayUs(s: Core, installed: Installed): number {
   const base = s.config.timing.replayUs;
   const jitter = s.random === undefined ? 0 : s.random.below(Math.max(1, Math.round(base / 4)));
   return Math.round(base * (1 + installed.rank / 2)) + jitter;
 }
 
-/** Timer `replay`: the update was not validated for too long; it is completed from here. */
+/** Handles the `replay` timer: the key has been Invalid for too long, so this node completes the update itself. */
 export function onReplay(s: Core, installed: Installed, rec: KeyRec): void {
   rec.replayArmed = false;
   if (isReplayable(s, installed, rec) && isAwaited(s, rec)) replay(s, installed, rec, false);
 }
 
-/** Its last writer is no full member: nobody else may be at work on it. */
+/** Reports whether the key's last writer is no longer a full member, so that no node may be completing the update. */
 export function isOrphan(installed: Installed, rec: KeyRec): boolean {
   const { id, inc } = rec.lastWriter;
   return installed.isFull[id] !== true || installed.members[id]?.inc !== inc;
 }
 
-/** Trigger b: orphans are replayed unasked, so many at a time. */
+/** Replays orphaned updates without waiting for a request, up to the concurrency limit (trigger b). */
 function replayEagerly(s: Core): void {
   const { installed } = s;
   if (installed === undefined || s.bugs['no-help'] || s.options.eagerReplays === 0) s.eager = [];
@@ -169,7 +169,7 @@ function replayEagerly(s: Core): void {
   }
 }
 
-/** Any full member may replay what it holds Invalid, unless an own update is in the way. */
+/** Any full member may replay an Invalid key unless it has a pending update for that key. */
 function isReplayable(s: Core, installed: Installed, rec: KeyRec): boolean {
   const free = rec.pend === undefined || s.bugs['complete-on-higher-val'];
   return installed.full && rec.state === 'I' && free;

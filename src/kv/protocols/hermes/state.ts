@@ -1,8 +1,8 @@
 /**
- * State of one node's data path: keys, the installed view, open requests.
+ * The state of one node's data path: its keys, the installed view and pending requests.
  *
- * `out` and `nowUs` are those of the step that runs. They live in the state so that the rules read
- * as rules, without three more parameters each; they are not part of what is saved.
+ * `out` and `nowUs` belong to the current step. They are kept here to avoid passing them to every function, and are not
+ * saved.
  */
 import type { Random } from '../../../base/random.ts';
 import type { Bytes, Command, Key, NodeId, NodeRef, Result } from '../../../base/operation.ts';
@@ -19,80 +19,80 @@ import type { HermesTiming } from './timing.ts';
 import { type Ts, ZERO } from './timestamp.ts';
 
 /**
- * What a key is (paper §3.2). With an own write that was overtaken and is still pending, V is
- * printed `V+p` and I is printed `T` (the paper's Trans).
+ * The state of a key (§3.2 of the paper): Valid, Invalid, Write or Replay. While a superseded local write is still
+ * pending, V is displayed as `V+p` and I as `T` (the paper's Trans).
  */
 export type KeyState = 'V' | 'I' | 'W' | 'R';
-/** The states as people see them. */
+/** The display names of the key states. */
 export const STATE_NAMES = ['V', 'V+p', 'I', 'T', 'W', 'R'] as const;
 export type StateName = (typeof STATE_NAMES)[number];
 
-/** A request that was not answered at once. */
+/** A request that could not be completed immediately. */
 export interface Request {
   readonly id: number;
   readonly command: Command;
-  /** Absolute local time; `Infinity`: none. */
+  /** The deadline in local time, or `Infinity`. */
   readonly deadlineUs: number;
   readonly rec: KeyRec;
   /**
-   * `waiting` and `backoff`: no INV is out, it can still fail. `issued` and `doomed`: it may take
-   * effect. `done`: answered, or its client left.
+   * In `waiting` and `backoff`, no INV is outstanding and the request can still fail definitely. In `issued` and
+   * `doomed`, it may take effect. In `done`, it has completed or its client has disconnected.
    */
   phase: 'waiting' | 'backoff' | 'issued' | 'doomed' | 'done';
-  /** INVs with a new timestamp so far. */
+  /** The number of times that it has been issued with a new timestamp. */
   attempts: number;
-  /** End of the wait before the next attempt. */
+  /** The time at which the backoff ends. */
   retryAtUs: number;
 }
 
-/** An own update, or a replay, that has not completed. At most one per key. */
+/** A pending local update or replay. Each key has at most one. */
 export interface Pend {
   readonly kind: 'write' | 'rmw' | 'replay';
   readonly ts: Ts;
   readonly value: Bytes | null;
-  /** Flag of the update (R-3.7): a replay of a read-modify-write has kind `replay` and this set. */
+  /** The RMW flag of the update (R-3.7). It is also set for a replay of a read-modify-write. */
   readonly rmw: boolean;
-  /** Members that acknowledged, as bits by node id: 0–31 and 32–63. */
+  /** Bitmasks of the members that have acknowledged, for node ids 0–31 and 32–63. */
   ackedLow: number;
   ackedHigh: number;
-  /** Some member never passed through this timestamp: not readable when complete (R-2.6). */
+  /** Whether some member never held this timestamp, in which case the value must not be read on completion (R-2.6). */
   sup: boolean;
-  /** Retransmissions so far, in this epoch. */
+  /** The number of retransmissions in this epoch. */
   resent: number;
-  /** When the first INV left. */
+  /** The time at which the first INV was sent. */
   readonly sentUs: number;
-  /** What its clients are told when it completes. */
+  /** The result that its clients receive on completion. */
   readonly result: Result;
-  /** Who waits for it: one request, or several writes that became one. Empty: nobody any more. */
+  /** The waiting requests: one request, several coalesced writes, or none if all have expired or disconnected. */
   clients: Request[];
-  /** One of the replays after a view change, which are limited in number (trigger b). */
+  /** Whether this is an eager replay after a view change, whose concurrency is limited (trigger b). */
   readonly eager: boolean;
 }
 
-/** An overtaken own read-modify-write whose fate is not yet definite (R-3.4). */
+/** A superseded local read-modify-write whose outcome is not yet known (R-3.4). */
 export interface Doomed {
   readonly ts: Ts;
   readonly request: Request;
 }
 
-/** Who waits on a key. Absent as long as nobody does. */
+/** The requests that wait for a key. It is allocated only while there are any. */
 export interface Waiting {
   readonly reads: Request[];
-  /** In order; writes that became one stand in one place. */
+  /** The queued updates in order. Coalesced writes share one entry. */
   readonly updates: Request[][];
-  /** Read-modify-writes between two attempts. */
+  /** The read-modify-writes that are backing off between attempts. */
   readonly backoffs: Request[];
   doomed: Doomed | undefined;
 }
 
-/** O3: who is known to have passed through `ts` in this epoch (R-8.1, R-8.2). */
+/** O3: bitmasks of the members that are known to have held `ts` in this epoch (R-8.1, R-8.2). */
 export interface Tally {
   readonly ts: Ts;
   low: number;
   high: number;
 }
 
-/** A key. Keeps the timestamp in itself: of a million keys that is a million objects less. */
+/** The record of a key. The timestamp is stored inline, which saves one object per key. */
 export class KeyRec {
   readonly key: Key;
   #v = ZERO.v;
@@ -102,15 +102,15 @@ export class KeyRec {
   pend: Pend | undefined = undefined;
   value: Bytes | null = null;
   waiting: Waiting | undefined = undefined;
-  /** In `unsettled` of the step that runs. */
+  /** Whether the key is in the current step's `unsettled` list. */
   touched = false;
-  /** The update of `ts` is a read-modify-write. */
+  /** Whether the update at `ts` is a read-modify-write. */
   rmw = false;
-  /** Sender of the latest INV of `ts`: coordinator or replayer. */
+  /** The sender of the latest INV for `ts`, which is its coordinator or a node that replayed it. */
   lastWriter: NodeRef;
   replayArmed = false;
   tally: Tally | undefined = undefined;
-  /** Name of the timer of `pend`, made when the key is first written here. */
+  /** The name of the retransmission timer, cached when this node first writes the key. */
   retransmitTimer: string | undefined = undefined;
 
   constructor(key: Key, state: KeyState, self: NodeRef) {
@@ -130,27 +130,27 @@ export class KeyRec {
   }
 }
 
-/** What follows from the installed view, looked up on every message. */
+/** The installed view and the properties derived from it that every message handler needs. */
 export interface Installed {
   readonly view: View;
-  /** Self is in the view as a full member. */
+  /** Whether this node is a full member. */
   readonly full: boolean;
-  /** Generation of this node's timestamps. */
+  /** The generation in this node's timestamps. */
   readonly gen: number;
-  /** Members by id. */
+  /** The members, indexed by id. */
   readonly members: readonly (NodeRef | undefined)[];
   readonly isFull: readonly boolean[];
-  /** All members but self: who must acknowledge (R-5.4). */
+  /** The other members, all of which must acknowledge an update (R-5.4). */
   readonly others: readonly NodeId[];
   readonly othersLow: number;
   readonly othersHigh: number;
-  /** Position among the members: staggers replays. */
+  /** This node's position among the full members, which staggers replays. */
   readonly rank: number;
 }
 
-/** What a shadow has copied so far. */
+/** The progress of a shadow's state transfer. */
 export interface Transfer extends Copying {
-  /** Counts the requests: each goes to the next source if the last one did not answer. */
+  /** The number of timed-out requests. Each one moves the transfer to the next source. */
   attempts: number;
 }
 
@@ -159,35 +159,37 @@ export interface Core extends DataPath {
   readonly options: HermesOptions;
   readonly bugs: HermesBugs;
   readonly compare: (a: Ts, b: Ts) => number;
-  /** Undefined: no chance at all. */
+  /** The source of randomness, or undefined if the node must not use any. */
   random: Random | undefined;
-  /** Undefined: in no view. */
+  /** The installed view, or undefined if this node is not in a view. */
   installed: Installed | undefined;
   readonly keys: KeyTable<KeyRec>;
-  /** Requests that were not answered at once, by deadline; answered ones linger until compacted. */
+  /** The pending requests, ordered by deadline. Completed ones remain until the list is compacted. */
   open: Request[];
   openDone: number;
-  /** Time at which the timer `deadline` is set to go off; 0: not set. */
+  /** The time at which the `deadline` timer fires, or 0 if it is not armed. */
   deadlineArmedUs: number;
-  /** Places taken in all queues. */
+  /** The total number of entries in all queues. */
   queued: number;
-  /** Keys that wait for their turn to be replayed after a view change. */
+  /** The keys that are queued for eager replay after a view change. */
   eager: KeyRec[];
   eagerRunning: number;
-  /** What this node copies, as a shadow. */
+  /** The state transfer in progress, if this node is a shadow. */
   transfer: Transfer | undefined;
-  /** What it hands out, as a source: not part of what is saved. */
+  /** The key listing that this node serves as the source of a state transfer. It is not saved. */
   listing: Listing | undefined;
-  /** Keys in which this step changed something that others may wait for. */
+  /** The keys that this step changed in a way that may unblock requests. */
   unsettled: KeyRec[];
-  /** A message's way there and back, as own updates see it (µs): the base of back-off. */
+  /** The estimated round-trip time of local updates in µs, which is the base of the backoff. */
   roundTripUs: number;
-  /** Keys by state, in the order of `STATE_NAMES`. */
+  /** The number of keys in each state, in the order of `STATE_NAMES`. */
   readonly census: number[];
-  /** Keys that hold a value; a deleted one leaves its record, with the timestamp. */
+  /** The number of keys that have a value. A deleted key keeps its record and timestamp. */
   present: number;
   readonly counters: Record<Counter, number>;
-  /** Timestamp of the latest INV, sent or received, of any key: for the planted bug `node-wide-version`. */
+  /**
+   * The timestamp of the latest INV sent or received for any key. Only the injected bug `node-wide-version` uses it.
+   */
   lastInv: Ts;
   out: Effects<HermesMessage, never>;
 }
@@ -213,7 +215,7 @@ export const COUNTERS = [
 ] as const;
 export type Counter = (typeof COUNTERS)[number];
 
-/** Name of a key's state as people see it. */
+/** Returns the display name of a key's state. */
 export function stateName(rec: KeyRec): StateName {
   return STATE_NAMES[census(rec.state, rec.pend)] as StateName;
 }
@@ -231,7 +233,7 @@ function census(state: KeyState, pend: Pend | undefined): number {
   }
 }
 
-/** The only place where a key changes its state or its pending update. */
+/** Sets a key's state and pending update. All such changes go through here to keep the counts accurate. */
 export function become(s: Core, rec: KeyRec, state: KeyState, pend: Pend | undefined): void {
   const before = census(rec.state, rec.pend);
   const after = census(state, pend);
@@ -243,18 +245,20 @@ export function become(s: Core, rec: KeyRec, state: KeyState, pend: Pend | undef
   rec.pend = pend;
 }
 
-/** The only place where a key changes its value. */
+/** Sets a key's value. All such changes go through here to keep `present` accurate. */
 export function hold(s: Core, rec: KeyRec, value: Bytes | null): void {
   if ((rec.value === null) !== (value === null)) s.present += value === null ? -1 : 1;
   rec.value = value;
 }
 
-/** The record of a key. An absent one is Valid and zero at a full member, Invalid at a shadow. */
+/**
+ * Returns the record of a key, creating it if necessary. A new record is Valid at a full member and Invalid at a
+ * shadow.
+ */
 export function recordOf(s: Core, key: Key): KeyRec {
   return s.keys.get(key) ?? newRecord(s, key);
 }
 
-/** A record for a key that has none. */
 export function newRecord(s: Core, key: Key): KeyRec {
   const rec = new KeyRec(key, s.installed?.full === true ? 'V' : 'I', s.self);
   const at = census(rec.state, undefined);
@@ -263,38 +267,38 @@ export function newRecord(s: Core, key: Key): KeyRec {
   return rec;
 }
 
-/** Who waits on a key, made when the first one comes. */
+/** Returns the queues of a key, allocating them on first use. */
 export function waitingOf(rec: KeyRec): Waiting {
   rec.waiting ??= { reads: [], updates: [], backoffs: [], doomed: undefined };
   return rec.waiting;
 }
 
-/** Name of the timer after which a follower replays. */
+/** Returns the name of the timer that triggers a replay of the key. */
 export function replayTimer(rec: KeyRec): string {
   return `replay ${rec.key}`;
 }
 
-/** Somebody is at work on the key: who waits gives it the whole time again. */
+/** Restarts the replay timeout because another node is working on the key. */
 export function restartReplayTimer(s: Core, rec: KeyRec): void {
   if (rec.replayArmed) s.out.cancelTimer(replayTimer(rec));
   rec.replayArmed = false;
   touch(s, rec);
 }
 
-/** Leaves the key to be settled at the end of the step: someone may be served now. */
+/** Marks the key to be settled at the end of the step, because a waiter may now be served. */
 export function touch(s: Core, rec: KeyRec): void {
   if (rec.touched) return;
   rec.touched = true;
   s.unsettled.push(rec);
 }
 
-/** May this node answer and admit requests now? */
+/** Reports whether this node may serve requests: it must be a full member with a valid lease. */
 export function operational(s: Core, nowUs: number = s.nowUs): boolean {
   if (s.installed === undefined || !s.installed.full) return false;
   return nowUs < s.leaseUntilUs || s.bugs['no-lease-check'];
 }
 
-/** Same message to all other members; the host encodes it once. */
+/** Sends the same message object to all other members, so that the host encodes it only once. */
 export function sendOthers(s: Core, installed: Installed, message: HermesMessage): void {
   const others = installed.others;
   for (let i = 0; i < others.length; i++) s.out.send(others[i] as NodeId, message, 0);

@@ -1,4 +1,4 @@
-/** Most replicas die and come back: those that did not still have the data (N18, N19). */
+/** When a majority of replicas crash and restart, the survivors must preserve the data (N18, N19). */
 import { expect, test } from 'vitest';
 import { cases } from '../../../base/cases.case.ts';
 import { type Random, random } from '../../../base/random.ts';
@@ -23,7 +23,7 @@ function* scriptOf(draw: Random): Iterable<string> {
 }
 
 test.each([hermes, craq])(
-  '$name: all but one die, and their links return one by one',
+  '$name: recovers when all but one node crash and their links heal one by one',
   { timeout: 120_000 },
   (protocol) => {
     for (let seed = 1; seed <= cases(40); seed++) {
@@ -34,7 +34,7 @@ test.each([hermes, craq])(
   },
 );
 
-test('the members of the next view die when only a minority has accepted it', () => {
+test('recovers when the members of the next view crash after only a minority has accepted it', () => {
   const script = new Script(hermes);
   const lines = `nodes 5 membership; form; n1 set k kept; settle
     cut n4>n1 n4>n2 n4>n3 n5>n1 n5>n2 n5>n3; run 480ms; advance 20ms; beat n2 n3; deliver all HB; beat n1

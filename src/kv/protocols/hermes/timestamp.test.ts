@@ -14,7 +14,7 @@ import {
 const ts: fc.Arbitrary<Ts> = fc.record({ v: fc.nat(3), c: fc.nat(130), g: fc.nat(2) });
 const large: fc.Arbitrary<Ts> = fc.record({ v: fc.maxSafeNat(), c: fc.nat(), g: fc.nat() });
 
-test('the order is total, lexicographic, and equal only for equal timestamps', () => {
+test('orders timestamps totally and lexicographically', () => {
   const list = (t: Ts) => [t.v, t.c, t.g];
   fc.assert(
     fc.property(ts, ts, ts, (a, b, c) => {
@@ -29,7 +29,7 @@ test('the order is total, lexicographic, and equal only for equal timestamps', (
   );
 });
 
-test('without the tie-break equal versions are equal', () => {
+test('treats equal versions as equal without the tie-break', () => {
   fc.assert(
     fc.property(ts, ts, (a, b) => {
       expect(Math.sign(compareVersions(a, b))).toBe(Math.sign(a.v - b.v));
@@ -37,7 +37,7 @@ test('without the tie-break equal versions are equal', () => {
   );
 });
 
-test('virtual ids of different nodes never meet, and name their owner', () => {
+test('gives each node disjoint virtual ids that identify it', () => {
   const drawn = new Map<number, number>();
   for (let id = 0; id < 64; id++)
     for (let k = 0; k < 20; k++) {
@@ -48,7 +48,7 @@ test('virtual ids of different nodes never meet, and name their owner', () => {
     }
 });
 
-test('what is printed is read back, and tells different timestamps apart', () => {
+test('round-trips timestamps through distinct strings', () => {
   fc.assert(
     fc.property(fc.oneof(ts, large), fc.oneof(ts, large), (a, b) => {
       if (compareTs(a, ZERO) === 0) expect(printTs(a)).toBe('0');

@@ -1,9 +1,9 @@
 /**
- * Logical timestamps of updates (paper §3.1; rules R-1.1, R-1.2).
+ * The logical timestamp of an update (§3.1 of the paper; R-1.1, R-1.2).
  *
- * `v` is the version of the key, `c` the virtual id of the coordinator (`c mod 64` is its node), `g`
- * the epoch in which the coordinator entered the view: it keeps timestamps unique over restarts of
- * one node id. Ordered by v, then c, then g.
+ * `v` is the version of the key, `c` is the virtual id of the coordinator (`c mod 64` is its node id), and `g` is the
+ * epoch in which the coordinator joined the view, which keeps timestamps unique across restarts. Timestamps are ordered
+ * by v, then c, then g.
  */
 import { MAX_NODES } from '../../../base/node-name.ts';
 import type { NodeId } from '../../../base/operation.ts';
@@ -14,39 +14,39 @@ export interface Ts {
   readonly g: number;
 }
 
-/** Timestamp of a key that was never written. */
+/** The timestamp of a key that has never been written. */
 export const ZERO: Ts = { v: 0, c: 0, g: 0 };
 
-/** Negative, zero, positive: `a` is before, equal to, after `b`. */
+/** Returns a negative number if `a` is before `b`, zero if they are equal, and a positive number otherwise. */
 export function compareTs(a: Ts, b: Ts): number {
   return a.v - b.v || a.c - b.c || a.g - b.g;
 }
 
-/** The planted bug `no-tie-break`: equal versions are equal. */
+/** Compares versions only, for the injected bug `no-tie-break`. */
 export function compareVersions(a: Ts, b: Ts): number {
   return a.v - b.v;
 }
 
-/** The `k`-th virtual id of a node (O2): sets of different nodes are disjoint. */
+/** Returns the `k`-th virtual id of a node (O2). Different nodes never share one. */
 export function virtualId(id: NodeId, k: number): number {
   return MAX_NODES * k + id;
 }
 
-/** The node that drew the virtual id `c`. */
+/** Returns the node that owns the virtual id `c`. */
 export function ownerOf(c: number): NodeId {
   return c % MAX_NODES;
 }
 
-/** `0` for the zero timestamp, else `v.c`, with the generation behind a slash unless it is 1. */
+/** Formats a timestamp as `v.c`, or as `v.c/g` if the generation is not 1. The zero timestamp is `0`. */
 export function printTs(ts: Ts): string {
   if (ts.v === 0 && ts.c === 0 && ts.g === 0) return '0';
   return ts.g === 1 ? `${ts.v}.${ts.c}` : `${ts.v}.${ts.c}/${ts.g}`;
 }
 
-/** What `printTs` printed. Throws on anything else. */
+/** Parses the output of `printTs`. Throws on any other input. */
 export function parseTs(text: string): Ts {
   if (text === '0') return ZERO;
   const [, v, c, g] = /^(\d+)\.(\d+)(?:\/(\d+))?$/.exec(text) ?? [];
-  if (v === undefined || c === undefined) throw new TypeError(`not a timestamp: ${text}`);
+  if (v === undefined || c === undefined) throw new TypeError(`Invalid timestamp: ${text}`);
   return { v: Number(v), c: Number(c), g: g === undefined ? 1 : Number(g) };
 }

@@ -14,10 +14,10 @@ import { type Core, type KeyRec, recordOf } from './state.ts';
 import { TRANSFER_TIMER } from './transfer.ts';
 
 const one = firstView([0, 1, 2]);
-/** n3 restarted and copies from n1 or n2. */
+/** In this view, n3 has restarted and copies from n1 or n2. */
 const two = nextView(one, one.full.slice(0, 2), [{ id: 2, inc: 2 }]);
 
-/** A data path and what it sent. */
+/** A data path that records the messages it sends. */
 class Lone {
   readonly core: Core;
   sent: { to: number; message: HermesMessage }[] = [];
@@ -66,7 +66,7 @@ const other = (...views: View[]): Lone => new Lone({ id: 1, inc: 1 }, ...views);
 const joiner = (): Lone => new Lone({ id: 2, inc: 2 }, two);
 const request = (n: Lone): ChunkRequest => n.sent.at(-1)?.message as ChunkRequest;
 
-/** Asks and answers until the joiner has it all; returns the chunks. */
+/** Exchanges requests and chunks until the transfer is complete, and returns the chunks. */
 function copy(from: Lone, to: Lone): Chunk[] {
   const chunks: Chunk[] = [];
   while (to.caughtUp === 0 && chunks.length < 100) {
@@ -79,7 +79,7 @@ function copy(from: Lone, to: Lone): Chunk[] {
 }
 
 describe('state transfer', () => {
-  test('all keys, in byte order, in chunks of bounded number', () => {
+  test('copies all keys in byte order, with a limited number per chunk', () => {
     const s = source(one, two);
     const names = Array.from({ length: 1200 }, (_, i) => `k${(i * 7919) % 1200}`);
     for (const name of names) s.hold(name, 2);
@@ -97,7 +97,7 @@ describe('state transfer', () => {
     expect(x.core.transfer).toMatchObject({ done: true, keys: 1200, of: 1200 });
   });
 
-  test('many keys are put in order little by little, while the joiner asks', () => {
+  test('sorts a large key set incrementally across requests', () => {
     const s = source(one, two);
     const count = 2 * RUN_KEYS + 10;
     for (let i = 0; i < count; i++) s.hold(`k${(i * 7919) % count}`, 2);
@@ -110,19 +110,19 @@ describe('state transfer', () => {
     expect(x.core.transfer).toMatchObject({ done: true, keys: count });
   });
 
-  test('chunks of bounded size', () => {
+  test('limits the size of a chunk in bytes', () => {
     const s = source(one, two);
     const value = new Uint8Array(100 * 1024);
     for (let i = 0; i < 8; i++) s.hold(`k${i}`, 2, { value });
     expect(copy(s, joiner()).map(({ items }) => items.length)).toEqual([3, 3, 2]);
   });
 
-  test('an empty source: one chunk, done', () => {
+  test('completes with a single chunk when the source is empty', () => {
     const chunks = copy(source(one, two), joiner());
     expect(chunks).toMatchObject([{ items: [], next: null, done: true }]);
   });
 
-  test('tombstones and flags go along; a key that was never written does not', () => {
+  test('copies tombstones and flags but skips unwritten keys', () => {
     const s = source(one, two);
     s.hold('deleted', 4, { value: null });
     s.hold('rmw', 3, { rmw: true, state: 'I' });
@@ -137,7 +137,7 @@ describe('state transfer', () => {
     expect(peekCore(x.core, 'asked').state).toBe('I');
   });
 
-  test('merging is by maximum: what came as INV meanwhile stays, and is validated by an equal', () => {
+  test('keeps a newer concurrent INV, and validates it on a chunk with the same timestamp', () => {
     const s = source(one, two);
     for (const key of ['newer', 'same', 'same-invalid', 'older']) s.hold(key, 4);
     s.hold('same-invalid', 4, { state: 'I' });
@@ -156,7 +156,7 @@ describe('state transfer', () => {
     ]);
   });
 
-  test('no answer: the next source is asked, from where the copy stands', () => {
+  test('resumes from the next source after a timeout', () => {
     const [s, t] = [source(one, two), other(one, two)];
     for (let i = 0; i < 600; i++) for (const n of [s, t]) n.hold(`k${1000 + i}`, 2);
     const x = joiner();
@@ -170,7 +170,7 @@ describe('state transfer', () => {
     expect(x.core.keys.size).toBe(600);
   });
 
-  test('a chunk that is late, repeated, or of another epoch changes nothing', () => {
+  test('ignores late and duplicate chunks and chunks from another epoch', () => {
     const s = source(one, two);
     for (let i = 0; i < 600; i++) s.hold(`k${i}`, 2);
     const x = joiner();
@@ -188,7 +188,7 @@ describe('state transfer', () => {
     expect(x.sent).toEqual([]);
   });
 
-  test('R-7.1: a source answers in the epoch that counts the joiner, and as a full member only', () => {
+  test('serves chunks only as a full member in an epoch that includes the joiner (R-7.1)', () => {
     const x = joiner();
     expect(source(one).get(x, request(x))).toEqual([]);
     const three = nextView(two, two.full, [...two.shadow, { id: 3, inc: 1 }]);
@@ -197,7 +197,7 @@ describe('state transfer', () => {
     expect(shadow.get(x, request(x))).toEqual([]);
   });
 
-  test('what was copied stays good over a view change; a full member copies nothing any more', () => {
+  test('keeps its progress across a view change, and stops copying after promotion', () => {
     const s = source(one, two);
     for (let i = 0; i < 600; i++) s.hold(`k${i}`, 2);
     const x = joiner();

@@ -1,11 +1,11 @@
 /**
- * State transfer: a shadow copies all keys in chunks while writes go on (paper §3.4 "Recovery").
- * Any full member of the installed view is a source; it may change between chunks, and what
- * was copied stays good over view changes (R-7.1).
+ * State transfer: a shadow copies all keys in chunks while writes continue (§3.4 "Recovery" of the paper). Any full
+ * member of the installed view can be the source. The source may change between chunks, and copied keys remain valid
+ * across view changes (R-7.1).
  *
- * Why that suffices: request and answer carry the epoch, so the source is in an epoch that counts the
- * shadow. It can acknowledge nothing any more in an epoch that did not; whatever commits from then on
- * needs the shadow's own acknowledgement.
+ * This is safe because requests and responses carry the epoch, so the source is in an epoch that includes the shadow.
+ * It can no longer acknowledge updates of earlier epochs, and every later commit needs the shadow's own
+ * acknowledgement.
  */
 import type { NodeRef } from '../../../base/operation.ts';
 import { goOn, partAfter } from '../copying.ts';
@@ -25,7 +25,7 @@ import { ZERO } from './timestamp.ts';
 
 export const TRANSFER_TIMER = 'transfer';
 
-/** After each view: a shadow goes on copying, a full member has no business with it. */
+/** Continues the transfer at a shadow after a view change, or ends it at a full member. */
 export function arrangeTransfer(s: Core, installed: Installed): void {
   if (installed.full) {
     s.transfer = undefined;
@@ -36,7 +36,7 @@ export function arrangeTransfer(s: Core, installed: Installed): void {
   if (!s.transfer.done) ask(s, installed, s.transfer);
 }
 
-/** No answer came: the next source is asked. */
+/** Retries with the next source after a timeout. */
 export function onTransferTimer(s: Core): void {
   const { installed, transfer } = s;
   if (installed === undefined || transfer === undefined || transfer.done) return;
@@ -52,7 +52,7 @@ function ask(s: Core, installed: Installed, transfer: Transfer): void {
   s.out.setTimer(TRANSFER_TIMER, s.config.timing.retransmitUs);
 }
 
-/** A shadow asks for the keys after `cursor`. */
+/** Serves a shadow's request for the keys after `cursor`. */
 export function onChunkRequest(
   s: Core,
   installed: Installed,
@@ -74,7 +74,7 @@ function itemOf(rec: KeyRec): ChunkItem {
   return { key, ts, value, rmw, valid: rec.state === 'V', lastWriter };
 }
 
-/** A chunk: merged by maximum, whatever order chunks and INVs come in. */
+/** Merges a chunk by keeping the higher timestamp of each key, so chunks and INVs may arrive in any order. */
 export function onChunk(s: Core, installed: Installed, _from: NodeRef, m: Chunk): void {
   const { transfer } = s;
   if (installed.full || transfer === undefined || transfer.done || m.cursor !== transfer.cursor)

@@ -8,7 +8,7 @@ import { acceptWithout, ballot, member, one, record, without } from './member.ca
 const { leaseUs } = TIMES;
 
 describe('acceptor', () => {
-  test('a promise leaves when it is on disk, and a repeated request gets the same answer', () => {
+  test('sends a promise once it is durable, and repeats it for a duplicate request', () => {
     const n = member();
     const written = n.records.length;
     const [promise] = n.get(ref(1), { kind: 'PREPARE', slot: 2, ballot: ballot(1) });
@@ -20,7 +20,7 @@ describe('acceptor', () => {
     expect(n.records.length).toBe(written + 1);
   });
 
-  test('NACK: a lower ballot, a slot that is not open yet, a view that is not sane', () => {
+  test('sends NACK for a lower ballot, a future slot or an invalid view', () => {
     const n = member();
     n.get(ref(2), { kind: 'PREPARE', slot: 2, ballot: ballot(3, 2) });
     n.get(ref(1), { kind: 'PREPARE', slot: 2, ballot: ballot(2) });
@@ -35,7 +35,7 @@ describe('acceptor', () => {
     expect(n.state.acceptor?.accepted).toBeNull();
   });
 
-  test('about a slot that is decided it teaches', () => {
+  test('responds with the decision for a slot that is already decided', () => {
     const n = member();
     n.get(ref(1), { kind: 'PREPARE', slot: 1, ballot: ballot(1) });
     expect(n.last('DECIDE')).toEqual({ kind: 'DECIDE', view: one });
@@ -44,7 +44,7 @@ describe('acceptor', () => {
     expect(n.get(ref(1), { kind: 'VIEW_REQ', epoch: 1 })).toEqual([]);
   });
 
-  test('what is accepted leaves when it is on disk, and is told to later ballots', () => {
+  test('sends ACCEPTED once it is durable, and reports the value to later ballots', () => {
     const n = member({ timing: { ...TIMES, leaseUs: 0 } });
     n.nowUs += 10_000;
     const [accepted] = n.get(ref(1), {
@@ -62,7 +62,7 @@ describe('acceptor', () => {
     expect(n.last('PROMISE')?.accepted?.value).toEqual(without(2));
   });
 
-  test('HOLD while a grant may be in use, ACCEPTED at its end, and no grant in between (N1, N4)', () => {
+  test('sends HOLD while a grant may be in use, grants nothing meanwhile, and then sends ACCEPTED (N1, N4)', () => {
     const n = member();
     const granted = n.nowUs;
     n.nowUs += 1000;
@@ -82,7 +82,7 @@ describe('acceptor', () => {
     expect(n.fire(HOLD_TIMER)).toEqual([]);
   });
 
-  test('a higher PREPARE ends the wait, not what was accepted', () => {
+  test('a higher PREPARE cancels a held proposal but not an accepted one', () => {
     const n = member();
     n.get(ref(1), { kind: 'ACCEPT', slot: 2, ballot: ballot(1), view: without(2) });
     n.get(ref(2), { kind: 'PREPARE', slot: 2, ballot: ballot(2, 2) });
@@ -91,7 +91,7 @@ describe('acceptor', () => {
     expect(n.last('HB_ACK')).toMatchObject({ grant: true });
   });
 
-  test('cold: after a restart no member may be dropped until forgotten grants are over (N5)', () => {
+  test('drops no member after a restart until forgotten grants have expired (N5)', () => {
     const n = new LoneNode({}, 2, [record()]);
     const [, hold] = [n.sync(), n.get(ref(1), acceptWithout(2))];
     expect(hold[0]?.message).toMatchObject({ kind: 'HOLD', leftUs: holdUs(leaseUs) });
@@ -103,7 +103,7 @@ describe('acceptor', () => {
     expect(joins.last('ACCEPTED')).toBeDefined();
   });
 
-  test('a restart keeps promise and acceptance (N6)', () => {
+  test('keeps its promise and accepted value across a restart (N6)', () => {
     const accepted = { ballot: ballot(3), value: without(2) };
     const n = new LoneNode({}, 2, [record(), record({ promised: ballot(4), accepted })]);
     n.get(ref(1), { kind: 'PREPARE', slot: 2, ballot: ballot(3) });
@@ -112,7 +112,7 @@ describe('acceptor', () => {
     expect(promise?.message).toMatchObject({ kind: 'PROMISE', accepted });
   });
 
-  test('one that lost its disk is silent for ever, however often it restarts', () => {
+  test('never votes after losing its disk, even after further restarts', () => {
     const n = new LoneNode({}, 5);
     expect(n.records).toMatchObject([{ votes: false }]);
     for (const life of [n, new LoneNode({}, 6, [...n.records])]) {
@@ -123,7 +123,7 @@ describe('acceptor', () => {
     }
   });
 
-  test('a node that is none of the start takes no part in the agreement', () => {
+  test('a node that is not an initial member does not vote', () => {
     const n = new LoneNode({ self: 3, members: [0, 1, 2, 3], acceptors: [0, 1, 2] });
     expect(n.get(ref(1), { kind: 'PREPARE', slot: 1, ballot: ballot(1) })).toEqual([]);
     expect(n.beat().map(({ to }) => to)).toEqual([0, 1, 2]);
@@ -132,7 +132,7 @@ describe('acceptor', () => {
 });
 
 describe('grants and leases', () => {
-  test('only exact refs of full members are granted (L-2)', () => {
+  test('grants leases only to the exact incarnations of full members (L-2)', () => {
     const n = member();
     n.get(ref(1), { kind: 'DECIDE', view: nextView(one, [ref(0), ref(1)], [ref(2, 4)]) });
     for (const [from, grant] of [
@@ -145,7 +145,7 @@ describe('grants and leases', () => {
     }
   });
 
-  test('a lease counts from the heartbeat, of a majority, its own acceptor among them', () => {
+  test('a lease starts at the heartbeat and needs grants from a majority, including the local acceptor', () => {
     const n = member();
     n.beat();
     const asked = n.nowUs;
@@ -160,7 +160,7 @@ describe('grants and leases', () => {
     expect(n.leaseUs).toBe(asked + leaseUs);
   });
 
-  test('a node that is out of the view is told that its lease is over, and is born anew (L-7)', () => {
+  test('a removed node loses its lease and starts a new incarnation (L-7)', () => {
     const n = member();
     n.get(ref(1), { kind: 'DECIDE', view: without(0) });
     expect(n.leaseUs).toBe(0);
@@ -169,7 +169,7 @@ describe('grants and leases', () => {
     expect(n.views.at(-1)).toEqual(without(0));
   });
 
-  test('one that was in and out again without ever knowing it is born anew as well', () => {
+  test('a node that was added and removed without learning of it also starts a new incarnation', () => {
     const n = new LoneNode({}, 3, [record()]);
     const shadow = nextView(one, [ref(1), ref(2)], [ref(0, 3)]);
     n.get(ref(1), { kind: 'DECIDE', view: nextView(shadow, [ref(1), ref(2)]) });
@@ -179,7 +179,7 @@ describe('grants and leases', () => {
     expect(waits.reborn).toBe(0);
   });
 
-  test('RELINQUISH ends the wait for that ref, and its grants', () => {
+  test('RELINQUISH ends the grants to that incarnation and the wait for them', () => {
     const n = member();
     n.get(ref(1), acceptWithout(2));
     n.get(ref(2), { kind: 'RELINQUISH' });

@@ -1,6 +1,6 @@
 /**
- * Agreement on the next view: the acceptor's and the proposer's handlers, on the
- * Paxos of `paxos/`. Slot e decides view e; slot e + 1 opens when view e is known.
+ * The acceptor and proposer handlers that agree on the next view, built on `paxos/`. Slot e decides view e, and slot e
+ * + 1 opens when view e is known.
  */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import { type View, has, isMember } from '../membership.ts';
@@ -17,7 +17,7 @@ import { wantedView } from './wanted-view.ts';
 
 export const HOLD_TIMER = 'membership hold';
 
-/** Sends to any node, itself included: that waits in `mail` for its log position. */
+/** Sends a message to any node. A message to this node waits in `mail` until its log position is durable. */
 export function post(
   step: MembershipStep,
   to: NodeId,
@@ -28,7 +28,7 @@ export function post(
   else step.out.send(to, message, after);
 }
 
-/** What must not be forgotten, as it is now. */
+/** Builds the log record of the current persistent state. */
 export function recordOf(s: MembershipState): AcceptorRecord {
   return {
     votes: s.acceptor !== null,
@@ -40,12 +40,12 @@ export function recordOf(s: MembershipState): AcceptorRecord {
   };
 }
 
-/** Writes it down, and notes the position that answers which reveal it must wait for. */
+/** Appends the persistent state to the log, and records the position that dependent responses must wait for. */
 export function persist({ s, out }: MembershipStep): void {
   s.recordLsn = out.append(recordOf(s));
 }
 
-/** A view that was chosen: forget what concerned its slot, tell the data path. */
+/** Learns a chosen view: discards the state of its slot and notifies the data path. */
 export function learn(step: MembershipStep, view: View): void {
   const { s, nowUs, out, port } = step;
   if (view.epoch <= s.chosen.epoch) return;
@@ -64,11 +64,11 @@ export function learn(step: MembershipStep, view: View): void {
   const over = !isMember(view, s.self) && (view.maxInc[s.self.id] ?? 0) >= s.self.inc;
   if (over) retire(step);
   port.view(view);
-  // It may never have installed a view that it was in: the data path would not ask for it.
+  // The data path may never have installed a view with this node in it, and would then not reincarnate by itself.
   if (over) out.reborn();
 }
 
-/** Stops serving for good under this identity (L-7). */
+/** Permanently stops serving under this incarnation (L-7). */
 export function retire({ s, out, port }: MembershipStep): void {
   stopLease(s.lease);
   s.serves = false;
@@ -89,7 +89,7 @@ export function onPrepare(step: MembershipStep, from: NodeId, m: Prepare): void 
   post(step, from, answer, s.recordLsn);
 }
 
-/** Promises the ballot, in writing. False: a higher one was promised. */
+/** Promises the ballot and persists the promise. Returns false if a higher ballot was already promised. */
 function raise(step: MembershipStep, a: Acceptor<View>, ballot: Ballot): boolean {
   const before = a.promised;
   if (!promise(a, ballot)) return false;
@@ -109,13 +109,13 @@ export function onAccept(step: MembershipStep, from: NodeId, m: Accept): void {
   tryAccept(step);
 }
 
-/** Wanted to leave, and is being let go: stops serving, so that nobody need wait for its lease. */
+/** Stops serving when this node's requested removal is proposed, so that acceptors need not wait for its lease. */
 function relinquish(step: MembershipStep): void {
   if (!bug(step.s, 'serve-after-relinquish')) retire(step);
   for (const id of step.s.acceptors) post(step, id, { kind: 'RELINQUISH' });
 }
 
-/** "I stopped serving": the grants of that incarnation are over at once (L-7). */
+/** Ends the grants to an incarnation that has stopped serving (L-7). */
 export function onRelinquish(step: MembershipStep, from: NodeRef): void {
   const { s, nowUs, out } = step;
   const key = refKey(from);
@@ -125,7 +125,7 @@ export function onRelinquish(step: MembershipStep, from: NodeRef): void {
   tryAccept(step);
 }
 
-/** Accepts the waiting proposal once no lease that it takes away can be in use any more. */
+/** Accepts the held proposal once every lease that it revokes has expired. */
 export function tryAccept(step: MembershipStep): void {
   const { s, out, nowUs } = step;
   const { acceptor: a, waiting: w } = s;
@@ -137,18 +137,18 @@ export function tryAccept(step: MembershipStep): void {
     return post(step, w.from, { kind: 'HOLD', slot: a.slot, ballot: w.ballot, leftUs });
   }
   s.waiting = null;
-  // A repeated request gets the same answer, and waits for the same position.
+  // A duplicate request gets the same response, which waits for the same log position.
   if (a.accepted === null || compareBallots(a.accepted.ballot, w.ballot) !== 0) {
     accept(a, w.ballot, w.view);
     persist(step);
   }
-  // Others may hold theirs for a lease longer: meanwhile this is not taken for forgotten.
+  // Other acceptors may hold the proposal for up to one more lease, so do not treat it as abandoned before then.
   const { leaseUs } = s.config.timing;
   if (w.from !== s.self.id) s.quietUntilUs = Math.max(s.quietUntilUs, nowUs + leaseUs);
   post(step, w.from, { kind: 'ACCEPTED', slot: a.slot, ballot: w.ballot }, s.recordLsn);
 }
 
-/** Local time at which the last lease that `view` takes away has run out. */
+/** Returns the local time at which the last lease that `view` revokes expires. */
 function blockedUntil({ s }: MembershipStep, view: View): number {
   let until = 0;
   for (const [key, end] of s.grants.holds)
@@ -157,7 +157,7 @@ function blockedUntil({ s }: MembershipStep, view: View): number {
   return drops && !bug(s, 'no-cold-wait') ? Math.max(until, s.grants.coldUntilUs) : until;
 }
 
-/** The slot is the open one; else the sender is told what it needs to know. */
+/** Reports whether the message is for the open slot. If it is not, the sender receives a DECIDE or a NACK. */
 function isOpen(step: MembershipStep, from: NodeId, m: Prepare | Accept): boolean {
   const { s } = step;
   if (m.slot === s.chosen.epoch + 1) return true;
@@ -171,7 +171,7 @@ function refuse(step: MembershipStep, from: NodeId, m: Prepare | Accept, why: Na
   post(step, from, { kind: 'NACK', slot: m.slot, ballot: m.ballot, why, promised });
 }
 
-/** Begins a proposal for the open slot, under a ballot of its own. */
+/** Starts a proposal for the open slot with a new ballot. */
 export function propose(step: MembershipStep): void {
   const { s } = step;
   s.round++;
@@ -181,7 +181,7 @@ export function propose(step: MembershipStep): void {
   sendProposal(step);
 }
 
-/** Sends the request of the present phase to all acceptors that have not answered it. */
+/** Sends the request of the current phase to all acceptors that have not responded. */
 export function sendProposal(step: MembershipStep): void {
   const p = step.s.proposal;
   if (p === null) return;
@@ -195,7 +195,7 @@ export function sendProposal(step: MembershipStep): void {
     if (p.phase === 'prepare' || (held.get(id) ?? 0) <= step.nowUs) post(step, id, message);
 }
 
-/** The proposal that an answer is about; undefined: it is over. */
+/** Returns the proposal that a response refers to, or undefined if it is no longer active. */
 function answered(
   { s }: MembershipStep,
   m: { slot: number; ballot: Ballot },
@@ -233,12 +233,15 @@ export function onAcceptedBy(
   learn(step, view);
 }
 
-/** The acceptor answers by itself when the lease has run out. */
+/** The acceptor responds without another request once the lease has expired. */
 export function onHold(step: MembershipStep, from: NodeId, m: Hold): void {
   if (answered(step, m) !== undefined) step.s.held.set(from, step.nowUs + m.leftUs);
 }
 
-/** Outranked: give up for a while. Behind: teach. Invalid: this node's own view of things is old. */
+/**
+ * Sends the latest view to an acceptor that is behind. Otherwise the ballot or the view is outdated, so the proposer
+ * backs off.
+ */
 export function onNack(step: MembershipStep, from: NodeId, m: Nack): void {
   const { s } = step;
   if (answered(step, m) === undefined) return;
@@ -249,14 +252,14 @@ export function onNack(step: MembershipStep, from: NodeId, m: Nack): void {
   giveWay(step);
 }
 
-/** Somebody else proposes: hold back, the longer the more often this happened, by chance. */
+/** Yields to another proposer, with randomized exponential backoff. */
 export function giveWay({ s, nowUs }: MembershipStep): void {
   const longest = s.config.timing.stepUs * Math.min(2 ** s.defeats, 64);
   const wait = s.random === undefined ? longest : Math.ceil(longest / 2) + s.random.below(longest);
   s.quietUntilUs = Math.max(s.quietUntilUs, nowUs + wait);
 }
 
-/** Everybody who may want to know of a view: acceptors, members, and who was heard of. */
+/** Returns every node that may need to learn of a view: acceptors, members and nodes that have sent heartbeats. */
 export function knownIds({ s }: MembershipStep): Set<NodeId> {
   const refs: readonly NodeRef[] = [...s.chosen.full, ...s.chosen.shadow];
   return new Set([...s.acceptors, ...refs.map((ref) => ref.id), ...s.detector.peers.keys()]);

@@ -11,24 +11,24 @@ import { viewFault } from './sanity.ts';
 
 interface Facts {
   readonly chosen: View;
-  /** Who sends heartbeats, under which identity. */
+  /** The incarnations that send heartbeats. */
   readonly alive: readonly NodeRef[];
-  /** `[a, b]`: b does not hear a. */
+  /** The broken links. `[a, b]` means that b does not receive from a. */
   readonly cut?: readonly (readonly [NodeId, NodeId])[];
   readonly says?: Readonly<Record<NodeId, Partial<Heartbeat>>>;
   readonly acceptors?: readonly NodeId[];
   readonly promoteEarly?: boolean;
-  /** Everybody has just been heard for the first time. */
+  /** Whether the first heartbeat of every node has only just arrived. */
   readonly newborn?: boolean;
-  /** Of these ids the first heartbeat has just come. */
+  /** The ids whose first heartbeat has only just arrived. */
   readonly reborn?: readonly NodeId[];
-  /** Ids outside the view that have been steady for long. */
+  /** The non-members that have been stably connected for a long time. */
   readonly steady?: readonly NodeId[];
 }
 
 const NOW_US = 1_000_000;
 
-/** What n1 knows of these facts. */
+/** Builds the input that n1 would have in this situation. */
 function inputOf(facts: Facts): ChooseInput {
   const { chosen, alive, cut = [], says = {} } = facts;
   const ids = alive.map(({ id }) => id);
@@ -84,7 +84,7 @@ const both = (a: NodeId, b: NodeId) =>
 
 describe('the first view', () => {
   const none: View = { epoch: 0, full: [], shadow: [], gen: {}, maxInc: {} };
-  test('needs all nodes of the start, and that all hear each other', () => {
+  test('requires all initial members to be fully connected', () => {
     expect(chosen({ chosen: none, alive: refs(0, 1, 2) })).toBe('view 1 {n1 n2 n3}');
     expect(chosen({ chosen: none, alive: refs(0, 1) })).toBeUndefined();
     expect(chosen({ chosen: none, alive: refs(0, 1, 2), cut: [[1, 2]] })).toBeUndefined();
@@ -92,33 +92,33 @@ describe('the first view', () => {
     expect(chooseView({ ...input, nowUs: NOW_US + 500 })).toBeUndefined();
   });
 
-  test('is not proposed where somebody knows of a view', () => {
+  test('is not proposed if any node knows of a view', () => {
     expect(
       chosen({ chosen: none, alive: refs(0, 1, 2), says: { 2: { epoch: 4 } } }),
     ).toBeUndefined();
   });
 
-  test('leaves out who is no node of the start', () => {
+  test('excludes nodes that are not initial members', () => {
     const facts = { chosen: none, alive: refs(0, 1, 2, 3), acceptors: [0, 1, 2] };
     expect(chosen(facts)).toBe('view 1 {n1 n2 n3}');
   });
 });
 
-describe('who stays', () => {
-  test('everybody: content', () => {
+describe('retaining members', () => {
+  test('proposes nothing when all members are healthy', () => {
     expect(chosen({ chosen: three, alive: refs(0, 1, 2) })).toBeUndefined();
   });
 
-  test('not who is silent', () => {
+  test('removes a silent member', () => {
     expect(chosen({ chosen: three, alive: refs(0, 2) })).toBe('view 2 {n1 n3}');
   });
 
-  test('nothing better is possible without a majority of acceptors', () => {
+  test('proposes nothing without a majority of acceptors', () => {
     expect(chosen({ chosen: three, alive: refs(0) })).toBeUndefined();
     expect(chosen({ chosen: five, alive: refs(0, 1) })).toBeUndefined();
   });
 
-  test('an acceptor that was just born again cannot say yet whom it hears: nobody goes for that', () => {
+  test('removes no member because a just restarted acceptor has not reported its peers yet', () => {
     const facts = {
       acceptors: [0, 1, 2, 3, 4],
       chosen: nextView(five, refs(0, 1, 4)),
@@ -129,47 +129,47 @@ describe('who stays', () => {
     expect(chosen(facts)).toBe('view 3 {n1}');
   });
 
-  test('nor where all full members are gone: that would lose the data', () => {
+  test('proposes nothing when all full members are down, because that would lose the data', () => {
     const restarted = [ref(0, 2), ref(1, 2), ref(2, 2)];
     expect(chosen({ chosen: three, alive: restarted })).toBeUndefined();
   });
 
-  test('of a broken pair the higher id goes, though only one direction is broken (N15)', () => {
+  test('removes the higher id of a pair with a one-way link failure (N15)', () => {
     expect(chosen({ chosen: three, alive: refs(0, 1, 2), cut: [[2, 1]] })).toBe('view 2 {n1 n2}');
     expect(chosen({ chosen: three, alive: refs(0, 1, 2), cut: [[1, 2]] })).toBe('view 2 {n1 n2}');
     expect(chosen({ chosen: three, alive: refs(0, 1, 2), cut: [[1, 0]] })).toBe('view 2 {n1 n3}');
   });
 
-  test('a bridge between two halves: the larger clique stays', () => {
+  test('keeps the larger clique in a bridge partition', () => {
     const cut = [...both(0, 3), ...both(0, 4), ...both(1, 3), ...both(1, 4)];
     expect(chosen({ chosen: five, alive: refs(0, 1, 2, 3, 4), cut })).toBe('view 2 {n1 n2 n3}');
   });
 
-  test('a ring of majorities: some largest clique, of lower ids', () => {
+  test('keeps a largest clique with the lowest ids in a majorities ring', () => {
     const cut = [...both(0, 2), ...both(1, 3), ...both(2, 4), ...both(3, 0), ...both(4, 1)];
     expect(chosen({ chosen: five, alive: refs(0, 1, 2, 3, 4), cut })).toBe('view 2 {n1 n2}');
   });
 
-  test('of equal cliques the one with more full members', () => {
+  test('prefers the clique with more full members when sizes are equal', () => {
     const view = nextView(three, refs(0, 1), [ref(2, 2)]);
     const alive = [ref(0), ref(1), ref(2, 2)];
     expect(chosen({ chosen: view, alive, cut: both(1, 2) })).toBe('view 3 {n1 n2}');
   });
 
-  test('a clique of shadows alone is none', () => {
+  test('ignores a clique that contains only shadows', () => {
     const view = nextView(three, refs(2), [ref(0, 2), ref(1, 2)]);
     const alive = [ref(0, 2), ref(1, 2), ref(2)];
     expect(chosen({ chosen: view, alive, cut: [...both(1, 2), ...both(0, 2)] })).toBeUndefined();
   });
 });
 
-describe('what others hear', () => {
-  test('a member that only this node does not hear is not dead; the pair is broken', () => {
+describe('indirect reachability', () => {
+  test('treats a member that only this node cannot reach as a broken link, not a failure', () => {
     const cut = [[2, 0]] as const;
     expect(chosen({ chosen: three, alive: refs(0, 1, 2), cut })).toBe('view 2 {n1 n2}');
   });
 
-  test('a node outside the view that is deaf to a member leaves it alone (N15)', () => {
+  test('a non-member that cannot reach a member does not remove it (N15)', () => {
     const view = nextView(three, refs(1, 2));
     const alive = [ref(0, 5), ref(1), ref(2)];
     const says = { 0: { join: true } };
@@ -178,31 +178,31 @@ describe('what others hear', () => {
   });
 });
 
-describe('who is relied on for the data (N18)', () => {
-  test('not members that others hear, which may have restarted', () => {
+describe('members that are trusted to hold the data (N18)', () => {
+  test('excludes members that only others can reach, because they may have restarted', () => {
     const alive = [ref(0, 2), ref(1, 2), ref(2, 2), ref(3, 2), ref(4)];
     const cut = [...both(0, 2), ...both(0, 3), ...both(2, 4), ...both(3, 4)];
     expect(chosen({ chosen: five, alive, cut })).toBeUndefined();
   });
 
-  test('not members that have been silent for a while, though nobody suspects them yet', () => {
+  test('excludes members that have been silent for a while but are not yet suspected', () => {
     const input = inputOf({ chosen: three, alive: refs(0, 1) });
     expect(chooseView({ ...input, nowUs: NOW_US + 99 })).toBeDefined();
     expect(chooseView({ ...input, nowUs: NOW_US + 100 })).toBeUndefined();
   });
 });
 
-describe('who comes', () => {
+describe('admitting members', () => {
   const join = { join: true };
 
-  test('a restarted member is replaced in one view, without waiting', () => {
+  test('replaces a restarted member immediately, in one view', () => {
     const alive = [ref(0), ref(1), ref(2, 7)];
     expect(chosen({ chosen: three, alive, says: { 2: join } })).toBe(
       'view 2 {n1 n2 | shadow n3.7}',
     );
   });
 
-  test('who has just booted cannot know whom it hears: that is not held against it', () => {
+  test('admits a node that has just booted although it has not reported its peers yet', () => {
     const alive = [ref(0), ref(1), ref(2, 7)];
     const says = { 2: { ...join, hears: [2] } };
     expect(chosen({ chosen: three, alive, says })).toBe('view 2 {n1 n2}');
@@ -211,7 +211,7 @@ describe('who comes', () => {
     );
   });
 
-  test('who was removed waits until it has been steady', () => {
+  test('readmits a removed node only after it has been stably connected', () => {
     const view = nextView(three, refs(0, 1));
     const facts = { chosen: view, alive: [ref(0), ref(1), ref(2, 7)], says: { 2: join } };
     expect(chosen(facts)).toBeUndefined();
@@ -220,13 +220,13 @@ describe('who comes', () => {
     expect(chooseView({ ...input, stableUs: NOW_US + 1 })).toBeUndefined();
   });
 
-  test('a node of a new id comes at once', () => {
+  test('admits a node with a new id immediately', () => {
     const facts = { chosen: three, acceptors: [0, 1, 2], alive: refs(0, 1, 2, 3) };
     expect(chosen({ ...facts, says: { 3: join } })).toBe('view 2 {n1 n2 n3 | shadow n4}');
     expect(chosen(facts)).toBeUndefined();
   });
 
-  test('nobody comes who does not hear, or is not heard by, all that stay', () => {
+  test('admits only nodes that are connected in both directions to all remaining members', () => {
     const facts = {
       chosen: three,
       acceptors: [0, 1, 2],
@@ -238,7 +238,7 @@ describe('who comes', () => {
     expect(chosen({ ...facts, cut: [[3, 1]], newborn: true })).toBeUndefined();
   });
 
-  test('nobody comes back under an incarnation that was in a view', () => {
+  test('never readmits an incarnation that has been in a view', () => {
     const view = nextView(three, refs(0, 1));
     const facts = { chosen: view, alive: refs(0, 1, 2), says: { 2: join }, steady: [2] };
     expect(chosen(facts)).toBeUndefined();
@@ -250,29 +250,29 @@ describe('promotion', () => {
   const alive = [ref(0), ref(1), ref(2, 2)];
   const caughtUp = { 2: { caughtUp: true } };
 
-  test('when the shadow says that it has copied everything, not before', () => {
+  test('promotes a shadow only when it reports that it has caught up', () => {
     expect(chosen({ chosen: view, alive })).toBeUndefined();
     expect(chosen({ chosen: view, alive, says: caughtUp })).toBe('view 3 {n1 n2 n3.2}');
     expect(chosen({ chosen: view, alive, promoteEarly: true })).toBe('view 3 {n1 n2 n3.2}');
   });
 
-  test('not of another incarnation: that one is replaced', () => {
+  test('replaces a shadow instead of promoting it when another incarnation reports', () => {
     const again = [ref(0), ref(1), ref(2, 3)];
     const says = { 2: { caughtUp: true, join: true } };
     expect(chosen({ chosen: view, alive: again, says })).toBe('view 3 {n1 n2 | shadow n3.3}');
   });
 
-  test('together with a removal and a join, in one view', () => {
+  test('combines a promotion, a removal and a join in one view', () => {
     const says = { ...caughtUp, 3: { join: true } };
     const facts = { chosen: view, alive: [ref(0), ref(2, 2), ref(3)], acceptors: [0, 1, 2], says };
     expect(chosen(facts)).toBe('view 3 {n1 n3.2 | shadow n4}');
   });
 });
 
-describe('who leaves', () => {
+describe('leaving members', () => {
   const leaving = { leaving: true };
 
-  test('is let go, full member or shadow', () => {
+  test('removes a full member or shadow that asks to leave', () => {
     expect(chosen({ chosen: three, alive: refs(0, 1, 2), says: { 1: leaving } })).toBe(
       'view 2 {n1 n3}',
     );
@@ -283,14 +283,14 @@ describe('who leaves', () => {
     );
   });
 
-  test('all at once: one stays for the sake of the data', () => {
+  test('keeps one member to preserve the data when all ask to leave', () => {
     const says = { 0: leaving, 1: leaving, 2: leaving };
     expect(chosen({ chosen: three, alive: refs(0, 1, 2), says })).toBe('view 2 {n1}');
     const alone = nextView(three, refs(0));
     expect(chosen({ chosen: alone, alive: refs(0, 1, 2), says })).toBeUndefined();
   });
 
-  test('the last one goes when another has copied everything', () => {
+  test('removes the last member once another node has caught up', () => {
     const view = nextView(nextView(three, refs(0)), refs(0), [ref(1, 2)]);
     const alive = [ref(0), ref(1, 2), ref(2)];
     const says = { 0: leaving, 1: { caughtUp: true } };
@@ -300,7 +300,7 @@ describe('who leaves', () => {
   });
 });
 
-test('steadiness of an outsider begins when it and all living members hear each other', () => {
+test('considers a non-member stable from the moment it is connected to all live members', () => {
   const view = nextView(three, refs(0, 1));
   const facts = { chosen: view, alive: [ref(0), ref(1), ref(2, 7)] };
   const good = inputOf(facts);
@@ -315,7 +315,7 @@ test('steadiness of an outsider begins when it and all living members hear each 
   expect([...dead.detector.steadySince.keys()]).toEqual([2]);
 });
 
-test('whatever is heard, what is proposed is sane, and stable once it is there', () => {
+test('proposes only valid views for any connectivity, and is stable once they are installed', () => {
   const bit = fc.boolean();
   const heardOf = fc.record({ inc: fc.constantFrom(1, 2), join: bit, caughtUp: bit, leaving: bit });
   const facts = fc.record({
@@ -345,7 +345,7 @@ test('whatever is heard, what is proposed is sane, and stable once it is there',
   );
 });
 
-test('with very many members and broken links the search ends, and finds some', () => {
+test('terminates with a clique when there are many members and broken links', () => {
   const ids = Array.from({ length: 64 }, (_, id) => id);
   const cut = ids.flatMap((a) => ids.filter((b) => (a + b) % 3 === 1).map((b) => [a, b] as const));
   const input = inputOf({ chosen: firstView(ids), alive: refs(...ids), cut, acceptors: [0] });

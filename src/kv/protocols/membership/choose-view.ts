@@ -1,7 +1,7 @@
 /**
- * Which view to propose (safety does not rest on it): keep a largest set of members
- * that all hear each other and a majority of acceptors, replace what restarted, let in who is
- * stable, promote who has caught up. One view may do all of it.
+ * Chooses the view to propose; safety does not depend on this choice. It keeps a largest fully connected set of members
+ * that reach a majority of acceptors, replaces restarted nodes, admits stable ones and promotes shadows that have
+ * caught up. A single view may do all of these.
  */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import type { View } from '../membership.ts';
@@ -16,17 +16,17 @@ export interface ChooseInput {
   readonly detector: Detector;
   readonly nowUs: number;
   readonly suspectUs: number;
-  /** A node that has been heard for less than that cannot know yet whom it hears. */
+  /** A node first seen less than this long ago cannot have reported its peers yet. */
   readonly newbornUs: number;
-  /** A node that was heard less than that ago is taken to run at this moment. */
+  /** A node whose last heartbeat is more recent than this is assumed to be running. */
   readonly freshUs: number;
-  /** How long a node that was removed must be stable before it is let in again. */
+  /** How long a removed node must be stably connected before it is readmitted. */
   readonly stableUs: number;
-  /** Planted bug M19: promote as soon as the join view is installed. */
+  /** Enables bug M19, which promotes a shadow as soon as it is in the view. */
   readonly promoteEarly: boolean;
 }
 
-/** The view to propose; undefined: content with the present one, or nothing better is possible. */
+/** Returns the view to propose, or undefined if the current one is adequate or cannot be improved. */
 export function chooseView(input: ChooseInput): View | undefined {
   if (input.chosen.epoch === 0) return chooseFirst(input);
   const keep = largestClique(input, staying(input));
@@ -43,7 +43,7 @@ export function chooseView(input: ChooseInput): View | undefined {
   return changed(input.chosen, full, byId([...copying, ...joining]));
 }
 
-/** View 1 needs all nodes of the start: each knows of no view, and all hear each other. */
+/** The first view requires all initial members to be fully connected and to know of no view. */
 function chooseFirst(input: ChooseInput): View | undefined {
   const { acceptors } = input;
   const refs: NodeRef[] = [];
@@ -56,17 +56,14 @@ function chooseFirst(input: ChooseInput): View | undefined {
   return nextView(input.chosen, byId(refs));
 }
 
-/** Members that are alive under the same identity and reach a majority of acceptors. */
+/** Returns the members that are alive in the same incarnation and reach a majority of acceptors. */
 function staying(input: ChooseInput): NodeRef[] {
   return [...input.chosen.full, ...input.chosen.shadow].filter(
     (ref) => alive(input, ref.id) && !isFormer(input, ref) && reachesQuorum(input, ref.id),
   );
 }
 
-/**
- * Who wants to leave is let go as soon as others hold the data. Is there nobody else, one stays: it
- * serves nothing any more, but a joiner can still copy from it.
- */
+/** Removes the members that want to leave. If all do, one is kept so that a joining node can still copy from it. */
 function withoutLeavers(input: ChooseInput, kept: readonly NodeRef[]): readonly NodeRef[] {
   const loyal = kept.filter((ref) => !says(input, ref, 'leaving'));
   return loyal.length > 0 ? loyal : kept.slice(0, 1);
@@ -77,28 +74,28 @@ function says(input: ChooseInput, ref: NodeRef, what: 'caughtUp' | 'leaving'): b
   return peer !== undefined && peer.ref.inc === ref.inc && peer.last[what];
 }
 
-/** Another incarnation of that node is heard. */
+/** Reports whether a later incarnation of this node has been seen. */
 function isFormer(input: ChooseInput, ref: NodeRef): boolean {
   const peer = input.detector.peers.get(ref.id);
   return peer !== undefined && peer.ref.inc > ref.inc;
 }
 
 /**
- * This very incarnation has just been heard here. Others name ids alone, so a member may seem alive that has restarted
- * since: a view of such members would remove those that hold the data (N18).
+ * Reports whether this exact incarnation recently sent this node a heartbeat. Peers report only ids, so a restarted
+ * member may appear alive; a view of such members would remove the nodes that hold the data (N18).
  */
 function isFresh({ detector, nowUs, freshUs }: ChooseInput, ref: NodeRef): boolean {
   return isAliveAs(detector, ref, nowUs, freshUs);
 }
 
-/** Heard by this node. */
+/** Reports whether this node receives heartbeats from `id`. */
 function isHeard(input: ChooseInput, id: NodeId): boolean {
   return isAlive(input.detector, id, input.nowUs, input.suspectUs);
 }
 
 /**
- * Heard by this node, or by one that is heard: all then come to the same view, and who is deaf to
- * somebody does not take him for dead (N15).
+ * Reports whether this node or one of its live peers receives heartbeats from `id`. All nodes then choose the same
+ * view, and a single broken link is not mistaken for a failure (N15).
  */
 function alive(input: ChooseInput, id: NodeId): boolean {
   if (isHeard(input, id)) return true;
@@ -107,20 +104,20 @@ function alive(input: ChooseInput, id: NodeId): boolean {
   return false;
 }
 
-/** Both hear each other, as far as this node knows. A one-way failure counts as broken. */
+/** Reports whether two nodes are connected in both directions, as far as this node knows. */
 function connected(input: ChooseInput, a: NodeId, b: NodeId): boolean {
   return a === b || (hears(input, a, b) && hears(input, b, a));
 }
 
-/** Who is not heard here is believed to hear everybody: others say whom it reaches. */
+/** Reports whether `a` receives from `b`. A node that this node cannot hear is assumed to receive from everyone. */
 function hears(input: ChooseInput, a: NodeId, b: NodeId): boolean {
   if (a === input.self) return isHeard(input, b);
   return !isHeard(input, a) || (input.detector.peers.get(a)?.last.hears.includes(b) ?? false);
 }
 
 /**
- * An acceptor that has just booted cannot say yet whom it hears: nobody is let go for that, else the
- * first whom it hears would stay alone.
+ * An acceptor that has just booted has not reported its peers yet. That must not cause a removal, or the first member
+ * that it hears would be the only one left.
  */
 function reachesQuorum(input: ChooseInput, id: NodeId): boolean {
   const reaches = (a: NodeId): boolean =>
@@ -129,18 +126,18 @@ function reachesQuorum(input: ChooseInput, id: NodeId): boolean {
   return reached.length >= input.quorum;
 }
 
-/** Was heard for the first time less than `forUs` ago. */
+/** Reports whether the node's current incarnation was first seen less than `forUs` ago. */
 function isNewborn(input: ChooseInput, id: NodeId, forUs: number): boolean {
   const peer = input.detector.peers.get(id);
   return peer !== undefined && input.nowUs - peer.sinceUs < forUs;
 }
 
-/** Sets that the search looks at before it is content with the best so far. */
+/** The maximum number of sets to examine before settling for the best one so far. */
 const SEARCHED_SETS = 20_000;
 
 /**
- * Largest set of mutually connected members with at least one full member. Ties: more full members,
- * then lower ids. Full members are tried first, so a search that ends early still finds some.
+ * Finds a largest set of mutually connected members that includes a full member. Ties are broken by more full members,
+ * then by lower ids. Full members are tried first, so a search that is cut short still finds a usable set.
  */
 function largestClique(input: ChooseInput, refs: readonly NodeRef[]): Set<NodeId> {
   const fullIds = new Set(input.chosen.full.map((ref) => ref.id));
@@ -165,10 +162,7 @@ function largestClique(input: ChooseInput, refs: readonly NodeRef[]): Set<NodeId
   return new Set(best);
 }
 
-/**
- * Who wants in, hears and is heard by all that stay and by those let in before it, and is newer than
- * anything of its id before.
- */
+/** Returns the new incarnations that want to join and are connected to all retained members and to each other. */
 function joiners(input: ChooseInput, kept: ReadonlySet<NodeId>): NodeRef[] {
   const refs: NodeRef[] = [];
   const inside = [...kept];
@@ -185,14 +179,14 @@ function joiners(input: ChooseInput, kept: ReadonlySet<NodeId>): NodeRef[] {
   return refs;
 }
 
-/** Connected, as far as can be known of a node that has just booted. */
+/** Like `connected`, but checks only one direction for a node that has just booted. */
 function mayConnect(input: ChooseInput, joiner: Peer, other: NodeId): boolean {
   return isNewborn(input, joiner.ref.id, input.newbornUs)
     ? hears(input, other, joiner.ref.id)
     : connected(input, joiner.ref.id, other);
 }
 
-/** Was in a view, and none of its incarnations is in the present one. */
+/** Reports whether the node was once a member and has no incarnation in the current view. */
 function wasRemoved(chosen: View, id: NodeId): boolean {
   return (chosen.maxInc[id] ?? 0) > 0 && !isMember(chosen, id);
 }
@@ -207,8 +201,8 @@ function isSteady(input: ChooseInput, id: NodeId): boolean {
 }
 
 /**
- * Notes since when each node outside the view and all living members hear each other: what was
- * removed comes back only when that has lasted (no flapping). To be called at every heartbeat.
+ * Tracks since when each non-member has been connected to all live members. A removed node is readmitted only after a
+ * stable period, which prevents flapping. It must be called on every heartbeat.
  */
 export function watchOutsiders(input: ChooseInput): void {
   const { steadySince, peers } = input.detector;

@@ -57,11 +57,11 @@ const messages: readonly fc.Arbitrary<MembershipMessage>[] = [
 const message = fc.oneof(...messages);
 const { kinds, encode, decode } = membershipMessages;
 
-/** fast-check makes some objects without a prototype; what is read has one. */
+/** Normalizes prototypes, because fast-check generates some objects without one. */
 const plain = <T>(x: T): T => structuredClone(x);
 
 describe('messages', () => {
-  test('every kind goes through bytes and back, also inside something larger', () => {
+  test('round-trips every kind, also when embedded in a larger structure', () => {
     expect(messages.length).toBe(kinds.length);
     fc.assert(
       fc.property(message, (m) => {
@@ -79,7 +79,7 @@ describe('messages', () => {
     );
   });
 
-  test('cut off, or with something behind it, it is none', () => {
+  test('rejects a truncated message or one with trailing bytes', () => {
     fc.assert(
       fc.property(message, fc.nat(), (m, at) => {
         const w = new Writer();
@@ -94,7 +94,7 @@ describe('messages', () => {
     );
   });
 
-  test('garbage is a message or undefined, never an exception', () => {
+  test('never throws on random bytes', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 32, max: 52 }),
@@ -113,20 +113,20 @@ describe('messages', () => {
     ['an id that no cluster has', (w) => [1, 1, 1, 64, 0].forEach((x) => w.uint(x))],
     ['flags that mean nothing', (w) => [1, 1, 0, 8].forEach((x) => w.uint(x))],
     ['more ids than a cluster has', (w) => [1, 1, 65].forEach((x) => w.uint(x))],
-  ])('a heartbeat with %s is none', (_, write) => {
+  ])('rejects a heartbeat with %s', (_, write) => {
     const w = new Writer();
     write(w);
     expect(decode(FIRST_OF_MEMBERSHIP, new Reader(w.view()))).toBeUndefined();
   });
 
-  test('a reason for NACK that there is not is none', () => {
+  test('rejects an unknown NACK reason', () => {
     const w = new Writer();
     [1, 1, 1, 1, 7, 1, 1, 1].forEach((x) => w.uint(x));
     const nack = FIRST_OF_MEMBERSHIP + kinds.indexOf('NACK');
     expect(decode(nack, new Reader(w.view()))).toBeUndefined();
   });
 
-  test('each has its line', () => {
+  test('formats every kind of message', () => {
     fc.assert(
       fc.property(message, (m) => {
         expect(showMembershipMessage(m)).toMatch(new RegExp(`^${m.kind}`));
@@ -146,7 +146,7 @@ describe('records', () => {
     left: flag,
   });
 
-  test('go through bytes and back; what is cut off is none', () => {
+  test('round-trips records and rejects truncated ones', () => {
     fc.assert(
       fc.property(record, fc.nat(), (one, at) => {
         const w = new Writer();

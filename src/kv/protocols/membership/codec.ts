@@ -1,4 +1,4 @@
-/** Binary form of the membership's messages and of its one log record. */
+/** The binary format of the membership messages and of its log record. */
 import { readWhole } from '../../codec/compound.ts';
 import { BOOL, type Form, UINT, list, nullable, oneOf, struct } from '../../codec/forms.ts';
 import { MAX_NODES } from '../../../base/node-name.ts';
@@ -11,16 +11,16 @@ import type { RecordCodec } from '../protocol.ts';
 import { ID, REF, VIEW } from '../view-codec.ts';
 import type { Heartbeat, MembershipMessage } from './messages.ts';
 
-/** What a node must not forget: the latest view it knows, and as an acceptor its open slot. */
+/** A node's persistent state: the latest known view and, for an acceptor, the state of the open slot. */
 export interface AcceptorRecord {
-  /** False: no acceptor, or one that lost its disk once and must not vote (see `mend`). */
+  /** Whether the node votes. An acceptor that has lost its disk must not vote until it is repaired (see `mend`). */
   readonly votes: boolean;
-  /** Who decides on views: those of the node's first start, whatever it is told later. */
+  /** The acceptors that were configured at the node's first start. Later configuration does not change them. */
   readonly acceptors: readonly NodeId[];
   readonly chosen: View;
   readonly promised: Ballot;
   readonly accepted: Accepted<View> | null;
-  /** Out of the view by command, and not to come back by itself. */
+  /** Whether the node was told to leave the view and will not rejoin automatically. */
   readonly left: boolean;
 }
 
@@ -83,14 +83,14 @@ const FORMS: Forms<MembershipMessage> = {
   RELINQUISH: {},
 };
 
-/** Kind of the first frame: room is left for more of the data path. */
+/** The first frame kind for membership messages. Lower kinds are reserved for the data path. */
 export const FIRST_OF_MEMBERSHIP = 32;
 
 export const membershipMessages = messagesOf(FORMS, FIRST_OF_MEMBERSHIP);
 
 const KINDED = byKind(FORMS);
 
-/** A message inside something larger: its kind, then its payload. */
+/** Encodes an embedded message as its kind followed by its payload. */
 export const MESSAGE: Form<MembershipMessage> = {
   write(w, m) {
     w.u8(KINDED.kinds.indexOf(m.kind));

@@ -13,7 +13,7 @@ const hb: Heartbeat = {
   leaving: false,
 };
 
-test('alive for the suspicion time after each heartbeat, and not a moment longer', () => {
+test('considers a node alive for exactly the suspicion timeout after each heartbeat', () => {
   const d = newDetector();
   expect(isAlive(d, 1, 0, SUSPECT_US)).toBe(false);
   heard(d, { id: 1, inc: 1 }, hb, 1000, SUSPECT_US);
@@ -21,7 +21,7 @@ test('alive for the suspicion time after each heartbeat, and not a moment longer
   expect(isAlive(d, 1, 1500, SUSPECT_US)).toBe(false);
 });
 
-test('an earlier incarnation is not heard any more', () => {
+test('ignores heartbeats from an earlier incarnation', () => {
   const d = newDetector();
   expect(heard(d, { id: 1, inc: 3 }, hb, 1000, SUSPECT_US)).toBe(true);
   expect(heard(d, { id: 1, inc: 2 }, hb, 1100, SUSPECT_US)).toBe(false);
@@ -30,7 +30,7 @@ test('an earlier incarnation is not heard any more', () => {
   expect(d.highestInc.get(1)).toBe(4);
 });
 
-test('a gap or a new incarnation begins steadiness anew', () => {
+test('restarts the stable period after a gap or a new incarnation', () => {
   const d = newDetector();
   heard(d, { id: 1, inc: 1 }, hb, 1000, SUSPECT_US);
   d.steadySince.set(1, 1000);
@@ -43,13 +43,13 @@ test('a gap or a new incarnation begins steadiness anew', () => {
   expect(d.steadySince.has(1)).toBe(false);
 });
 
-test('ids that are heard are told ascending', () => {
+test('lists live ids in ascending order', () => {
   const d = newDetector();
   for (const id of [2, 0, 1]) heard(d, { id, inc: 1 }, hb, id * 400, SUSPECT_US);
   expect(heardIds(d, 850, SUSPECT_US)).toEqual([1, 2]);
 });
 
-test('the time in which this node did not run is nobody’s silence', () => {
+test('does not count a local pause as silence from peers', () => {
   const d = newDetector();
   heard(d, { id: 1, inc: 1 }, hb, 1000, SUSPECT_US);
   heard(d, { id: 2, inc: 1 }, hb, 3900, SUSPECT_US);

@@ -1,24 +1,23 @@
 /**
- * Who is heard, and what they say they hear: the failure detector. It may be wrong;
- * nothing but progress rests on it.
+ * The failure detector, which tracks heartbeats and the peers that each node reports. Its errors affect only liveness.
  */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import type { Heartbeat } from './messages.ts';
 
 export interface Peer {
   readonly ref: NodeRef;
-  /** Local time of the first heartbeat of this incarnation. */
+  /** The local time of this incarnation's first heartbeat. */
   readonly sinceUs: number;
-  /** Local time of its latest heartbeat. */
+  /** The local time of its latest heartbeat. */
   heardUs: number;
   readonly last: Heartbeat;
 }
 
 export interface Detector {
   readonly peers: Map<NodeId, Peer>;
-  /** Highest incarnation of each id that was heard, its own included. */
+  /** The highest known incarnation of each id, including this node's. */
   readonly highestInc: Map<NodeId, number>;
-  /** Nodes outside the view: since when they and all members hear each other. */
+  /** For each non-member, the time since which it has been connected to all members. */
   readonly steadySince: Map<NodeId, number>;
 }
 
@@ -26,7 +25,7 @@ export function newDetector(): Detector {
   return { peers: new Map(), highestInc: new Map(), steadySince: new Map() };
 }
 
-/** A heartbeat arrived. False: it is one of an earlier incarnation than the latest heard. */
+/** Records a heartbeat. Returns false if it is from an incarnation that has been superseded. */
 export function heard(
   d: Detector,
   from: NodeRef,
@@ -44,25 +43,25 @@ export function heard(
   return true;
 }
 
-/** Heard within the suspicion time. */
+/** Reports whether the node sent a heartbeat within the suspicion timeout. */
 export function isAlive(d: Detector, id: NodeId, nowUs: number, suspectUs: number): boolean {
   const peer = d.peers.get(id);
   return peer !== undefined && nowUs - peer.heardUs < suspectUs;
 }
 
-/** This very incarnation was heard less than `withinUs` ago. */
+/** Reports whether this exact incarnation sent a heartbeat less than `withinUs` ago. */
 export function isAliveAs(d: Detector, ref: NodeRef, nowUs: number, withinUs: number): boolean {
   return d.peers.get(ref.id)?.ref.inc === ref.inc && isAlive(d, ref.id, nowUs, withinUs);
 }
 
-/** Ids of all that are heard, ascending. */
+/** Returns the ids of all live peers in ascending order. */
 export function heardIds(d: Detector, nowUs: number, suspectUs: number): NodeId[] {
   return [...d.peers.keys()]
     .filter((id) => isAlive(d, id, nowUs, suspectUs))
     .toSorted((a, b) => a - b);
 }
 
-/** This node did not run for `us`: it could hear nobody, which is nobody's silence. */
+/** Discounts a local pause of `us`, during which this node could not have received heartbeats. */
 export function forgive(d: Detector, us: number, nowUs: number): void {
   for (const peer of d.peers.values()) peer.heardUs = Math.min(nowUs, peer.heardUs + us);
 }

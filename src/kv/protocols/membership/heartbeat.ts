@@ -1,7 +1,4 @@
-/**
- * Heartbeats: "I am alive", a lease request to every acceptor, and the moment at which a node looks
- * around and proposes.
- */
+/** Heartbeats signal liveness, request a lease from every acceptor, and trigger the decision to propose a view. */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import { type View, has, isMember } from '../membership.ts';
 import type { Acceptor } from '../paxos/acceptor.ts';
@@ -16,7 +13,7 @@ import { outlook, wantedView } from './wanted-view.ts';
 
 export const HEARTBEAT_TIMER = 'membership heartbeat';
 
-/** Once per `heartbeatUs`: ask for leases, look around, act. */
+/** Runs once per `heartbeatUs` to request leases and to propose a view if one is needed. */
 export function beat(step: MembershipStep): void {
   const { s, out, nowUs } = step;
   const { heartbeatUs, suspectUs } = s.config.timing;
@@ -53,14 +50,14 @@ export function onHeartbeat(step: MembershipStep, from: NodeRef, m: Heartbeat): 
   post(step, from.id, { kind: 'HB_ACK', to: from, seq: m.seq, grant, leaseUs });
 }
 
-/** The grant may be in use until then: noted before it leaves. */
+/** Records until when a grant may be in use. This must happen before the grant is sent. */
 function hold({ s, out }: MembershipStep, to: NodeRef, untilUs: number): void {
   const key = refKey(to);
   s.grants.holds.set(key, Math.max(s.grants.holds.get(key) ?? 0, untilUs));
   if (out.quiet !== true) out.event({ type: 'grant', detail: { to, untilUs } });
 }
 
-/** L-2: a full member, and no proposal at this acceptor that would take its lease away. */
+/** L-2: a lease is granted only to a full member that no proposal at this acceptor would remove. */
 function mayGrant({ s }: MembershipStep, to: NodeRef): boolean {
   if (!has(s.chosen.full, to) || s.grants.relinquished.has(refKey(to))) return false;
   if (bug(s, 'grant-after-exclusion')) return true;
@@ -86,7 +83,7 @@ export function onHeartbeatAck(step: MembershipStep, from: NodeId, m: HeartbeatA
   out.event({ type: 'serves', detail: { self: s.self, epoch: s.chosen.epoch } });
 }
 
-/** The lease ran out: the data path has refused ever since; here it is noticed. */
+/** Reports that the lease has expired. The data path has already been rejecting requests since then. */
 function noteLapse({ s, nowUs, out }: MembershipStep): void {
   if (!s.serves || nowUs < s.lease.untilUs) return;
   s.serves = false;
@@ -95,8 +92,8 @@ function noteLapse({ s, nowUs, out }: MembershipStep): void {
 }
 
 /**
- * All full members of the latest view have been heard of under a later incarnation. Not while
- * there may be a later view: somebody knows of one, or this acceptor accepted one or is about to.
+ * The data is lost if every full member of the latest view has restarted. This is not reported while a later view may
+ * exist, that is, if a peer knows one or this acceptor has accepted or is holding one.
  */
 function noteLoss({ s, out, port }: MembershipStep): void {
   const { chosen, detector } = s;
@@ -112,7 +109,7 @@ function noteLoss({ s, out, port }: MembershipStep): void {
   port.lost(lost);
 }
 
-/** Proposes the better view once it is this node's turn. */
+/** Proposes a better view when it is this node's turn. */
 function considerProposal(step: MembershipStep, acceptor: Acceptor<View>): void {
   const { s, nowUs } = step;
   watchOutsiders(outlook(step));
@@ -122,14 +119,14 @@ function considerProposal(step: MembershipStep, acceptor: Acceptor<View>): void 
     giveWay(step);
   }
   if (s.proposal !== null) return sendProposal(step);
-  // What an acceptor accepted may have been chosen without anybody knowing it: somebody has to ask.
+  // An accepted view may have been chosen without any node learning it, so a proposal must find out.
   const wanted = acceptor.accepted !== null || wantedView(step) !== undefined;
   if (!wanted) s.wantSinceUs = null;
   else s.wantSinceUs ??= nowUs;
   if (s.wantSinceUs !== null && isItsTurn(step, s.wantSinceUs)) propose(step);
 }
 
-/** Lower acceptors come first, a step each; and nobody comes while another's proposal waits. */
+/** Acceptors take turns in id order, `stepUs` apart, and none proposes while another's proposal is being held. */
 function isItsTurn({ s, nowUs }: MembershipStep, wantSinceUs: number): boolean {
   const { suspectUs, stepUs } = s.config.timing;
   const alive = (id: NodeId): boolean => isAlive(s.detector, id, nowUs, suspectUs);

@@ -1,6 +1,7 @@
 /**
- * Views whose full members died while they were being agreed on. Such a view serves nobody, and removes those that hold
- * the data, so it is left unchosen where Paxos allows it (N19): a proposer may give up, and may wait for other promises.
+ * Detects views whose full members crashed during agreement. Such a view could serve no requests and would remove the
+ * nodes that hold the data, so it is left unchosen where Paxos allows it (N19): a proposer may abandon a proposal or
+ * wait for other promises.
  */
 import type { View } from '../membership.ts';
 import type { Proposal } from '../paxos/proposer.ts';
@@ -8,8 +9,8 @@ import { isAlive, isAliveAs } from './detector.ts';
 import type { MembershipStep } from './state.ts';
 
 /**
- * True: a promise that tells of this accepted view is not counted for now. Acceptors that are down may come back and
- * make a quorum that knows nothing of it.
+ * Reports whether a promise that carries this accepted view should be ignored for now. Acceptors that are down may
+ * recover and form a quorum that has not accepted it.
  */
 export function isPutOff(step: MembershipStep, view: View | undefined): boolean {
   const { s, nowUs } = step;
@@ -20,7 +21,9 @@ export function isPutOff(step: MembershipStep, view: View | undefined): boolean 
   return view !== undefined && !hasLiveMember(step, view) && !s.acceptors.every(hasHadItsSay);
 }
 
-/** True: the proposal is given up. A view that it found is finished once there is no way round it. */
+/**
+ * Reports whether the proposal should be abandoned. A view adopted from a promise is completed once it is unavoidable.
+ */
 export function isHopeless(step: MembershipStep, { value, found }: Proposal<View>): boolean {
   return value !== null && (found ? isPutOff(step, value) : !hasLiveMember(step, value));
 }

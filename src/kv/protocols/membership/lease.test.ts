@@ -12,8 +12,8 @@ import {
   stopLease,
 } from './lease.ts';
 
-describe('L-4: the granter waits longer than the holder counts', () => {
-  test('whatever their clocks do within the bound, and wherever the request was delayed', () => {
+describe('the grantor waits longer than the leaseholder uses the lease (L-4)', () => {
+  test('holds for any clock drift within the bound and any request delay', () => {
     const rate = fc.double({ min: 1 - MAX_DRIFT, max: 1 + MAX_DRIFT, noNaN: true });
     fc.assert(
       fc.property(
@@ -31,15 +31,15 @@ describe('L-4: the granter waits longer than the holder counts', () => {
     );
   });
 
-  test('without the margin a slow holder outlives a fast granter (N3)', () => {
+  test('without the margin, a slow leaseholder outlasts a fast grantor (N3)', () => {
     const leaseUs = 400_000;
     expect(leaseUs / (1 - MAX_DRIFT)).toBeGreaterThan(leaseUs / (1 + MAX_DRIFT));
     expect(holdUs(leaseUs) - leaseUs).toBe(1604 + 2000);
   });
 });
 
-describe('L-3: the holder', () => {
-  test('counts from its request, and has what a majority granted', () => {
+describe('the leaseholder (L-3)', () => {
+  test('counts the lease from its request and uses the duration that a majority granted', () => {
     const lease = newLease();
     const seq = newRequest(lease, 1000);
     expect(onGrant(lease, 0, seq, 400, 2)).toBe(false);
@@ -53,7 +53,7 @@ describe('L-3: the holder', () => {
     expect(lease.untilUs).toBe(2400);
   });
 
-  test('an unknown seq counts for nothing; a late one never shortens', () => {
+  test('ignores an unknown sequence number, and never shortens the lease on a late grant', () => {
     const lease = newLease();
     const first = newRequest(lease, 1000);
     const second = newRequest(lease, 2000);
@@ -71,7 +71,7 @@ describe('L-3: the holder', () => {
     expect(onGrant(lease, 0, 1, 400, 1)).toBe(false);
   });
 
-  test('L-7: once stopped, no grant counts any more', () => {
+  test('ignores all grants after it has stopped (L-7)', () => {
     const lease = newLease();
     const seq = newRequest(lease, 1000);
     onGrant(lease, 0, seq, 400, 1);
@@ -83,7 +83,7 @@ describe('L-3: the holder', () => {
   });
 });
 
-test('after a view change only grants that may be in use are kept, and refs that may be granted', () => {
+test('a view change discards expired grants and incarnations that are no longer members', () => {
   const grants: Grants = {
     holds: new Map([
       ['0.1', 10],

@@ -1,54 +1,55 @@
 /**
- * Leases, both sides (rules L-1 … L-7). A grant belongs to one incarnation of one node and is good
- * over all views that keep it. The holder counts from its request, the granter from its answer, each
- * by its own clock; the granter waits longer, so that drift within the bound never lets a lease
- * outlive the wait.
+ * Both sides of the lease protocol (rules L-1 … L-7). A grant belongs to one incarnation and is valid in every view
+ * that includes it. The leaseholder counts from its request and the grantor from its response, each by its own clock.
+ * The grantor waits longer, so that a lease never outlasts the wait as long as clock drift is within the bound.
  */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import type { View } from '../membership.ts';
 
-/** Largest error of a clock's rate against real time, in parts of 1: 0.2 %. */
+/** The maximum relative error of a clock's rate (0.2%). */
 export const MAX_DRIFT = 0.002;
 
-/** Slack for clocks that are read in whole milliseconds, in µs. */
+/** The margin for clocks with millisecond resolution, in µs. */
 const TICK_US = 1000;
 
-/** D′: how long a granter must wait for a lease of `leaseUs` (L-4). */
+/** Returns D′, the time that a grantor must wait for a lease of `leaseUs` to expire (L-4). */
 export function holdUs(leaseUs: number): number {
   return Math.ceil((leaseUs * (1 + MAX_DRIFT)) / (1 - MAX_DRIFT)) + 2 * TICK_US;
 }
 
-/** A ref as a key: `2.7`. */
+/** Returns the map key for an incarnation, such as `2.7`. */
 export function refKey(ref: NodeRef): string {
   return `${ref.id}.${ref.inc}`;
 }
 
-/** What an acceptor granted. Volatile: after a restart `coldUntilUs` stands for what was forgotten. */
+/**
+ * The leases that an acceptor has granted. They are volatile; after a restart, `coldUntilUs` covers the forgotten ones.
+ */
 export interface Grants {
-  /** Local time until which a grant to the ref may be in use. Never falls, but by RELINQUISH. */
+  /** The local time until which each incarnation's grant may be in use. Only RELINQUISH lowers it. */
   readonly holds: Map<string, number>;
-  /** Refs that stopped serving for good: no more grants (L-7). */
+  /** The incarnations that have permanently stopped serving and receive no more grants (L-7). */
   readonly relinquished: Set<string>;
-  /** Until then no view may drop a member of the latest one (L-6). */
+  /** The time before which no view may drop a member of the latest view (L-6). */
   coldUntilUs: number;
 }
 
-/** After a view change: nothing is kept of grants that are over and of refs that never come back. */
+/** Discards expired grants and departed incarnations after a view change. */
 export function forgetGrants(grants: Grants, view: View, nowUs: number): void {
   const granted = new Set(view.full.map(refKey));
   for (const [key, untilUs] of grants.holds) if (untilUs <= nowUs) grants.holds.delete(key);
   for (const key of grants.relinquished) if (!granted.has(key)) grants.relinquished.delete(key);
 }
 
-/** What a full member was granted. */
+/** A full member's lease, as built from the acceptors' grants. */
 export interface Lease {
   seq: number;
-  /** When each of the last requests was sent; older ones are forgotten. */
+  /** The send times of recent requests, by sequence number. */
   readonly sentAt: Map<number, number>;
-  /** End of the grant of each acceptor, by the holder's clock. */
+  /** The expiry of each acceptor's grant, by the leaseholder's clock. */
   readonly ends: Map<NodeId, number>;
   untilUs: number;
-  /** Never serves again under this identity (L-7). */
+  /** Whether this incarnation has permanently stopped serving (L-7). */
   stopped: boolean;
 }
 
@@ -56,10 +57,10 @@ export function newLease(): Lease {
   return { seq: 0, sentAt: new Map(), ends: new Map(), untilUs: 0, stopped: false };
 }
 
-/** Requests that are remembered: more than are sent in the life of a lease. */
+/** The number of requests to remember, which exceeds the number sent during one lease. */
 const REQUESTS_KEPT = 64;
 
-/** A new round of requests, sent now: to be noted *before* the first of them leaves (L-1). */
+/** Starts a round of lease requests. It must be called *before* the first request is sent (L-1). */
 export function newRequest(lease: Lease, nowUs: number): number {
   lease.seq++;
   lease.sentAt.set(lease.seq, nowUs);
@@ -68,8 +69,8 @@ export function newRequest(lease: Lease, nowUs: number): number {
 }
 
 /**
- * A grant of `leaseUs` for request `seq` (L-3). True if the lease of the majority got longer.
- * `countFromUs` is a planted bug's: the receipt instead of the request (M31).
+ * Records a grant of `leaseUs` for request `seq` (L-3). Returns true if it extended the majority's lease. Only the
+ * injected bug M31 passes `countFromUs`, to count from the receipt instead of the request.
  */
 export function onGrant(
   lease: Lease,
@@ -91,7 +92,7 @@ export function onGrant(
   return true;
 }
 
-/** Stops for good: grants that are under way count no more (L-7). */
+/** Ends the lease permanently, so that grants still in flight are ignored (L-7). */
 export function stopLease(lease: Lease): void {
   lease.stopped = true;
   lease.untilUs = 0;

@@ -1,4 +1,4 @@
-/** One node of a reliable membership, its sink and its port laid open: for tests of single rules. */
+/** A single membership node whose effects and notifications are recorded, for testing individual rules. */
 import { timingOf } from '../protocol.ts';
 import { MEMBERSHIP_TIMING } from './timing.ts';
 import type { NodeId, NodeRef, Result } from '../../../base/operation.ts';
@@ -10,7 +10,7 @@ import type { Heartbeat, MembershipMessage } from './messages.ts';
 import { reliableMembership } from './reliable-membership.ts';
 import type { MembershipCommand, MembershipState } from './state.ts';
 
-/** The durations of the membership, as on real hosts. */
+/** The default timing parameters of the membership service. */
 export const TIMES = timingOf({ timing: MEMBERSHIP_TIMING });
 
 export interface Sent {
@@ -81,12 +81,12 @@ export class LoneNode {
     },
   };
 
-  /** A message arrives; returns what was sent because of it. */
+  /** Delivers a message and returns the messages sent in response. */
   get(from: NodeRef, message: MembershipMessage): readonly Sent[] {
     return this.#step({ kind: 'message', from, message });
   }
 
-  /** A heartbeat arrives; what is not said is as of a content member. */
+  /** Delivers a heartbeat. Omitted fields default to those of a healthy member. */
   hear(from: NodeRef, what: Partial<Heartbeat> = {}): readonly Sent[] {
     return this.get(from, {
       kind: 'HB',
@@ -100,7 +100,7 @@ export class LoneNode {
     });
   }
 
-  /** Time passes, then the timer goes off. */
+  /** Advances the clock and then fires the timer. */
   fire(timer: string, afterUs = 0): readonly Sent[] {
     this.nowUs += afterUs;
     this.timers.delete(timer);
@@ -111,7 +111,7 @@ export class LoneNode {
     return this.fire(HEARTBEAT_TIMER, afterUs);
   }
 
-  /** Everything written so far is on disk. */
+  /** Makes all appended records durable. */
   sync(): readonly Sent[] {
     return this.#step({ kind: 'durable', lsn: this.records.length });
   }
@@ -120,7 +120,7 @@ export class LoneNode {
     return this.#step({ kind: 'admin', id: 1, command: { f } });
   }
 
-  /** A hint of the data path. */
+  /** Delivers a hint from the data path. */
   hint(
     give: (m: typeof reliableMembership, out: Effects<MembershipMessage, AcceptorRecord>) => void,
   ) {
@@ -129,7 +129,7 @@ export class LoneNode {
     return this.sent;
   }
 
-  /** What was sent last to somebody else, of one kind. */
+  /** Returns the last message of this kind that was sent to another node. */
   last<K extends Kind>(kind: K): Extract<MembershipMessage, { kind: K }> | undefined {
     const found = this.sent.filter(({ message }) => message.kind === kind).at(-1);
     return found?.message as Extract<MembershipMessage, { kind: K }> | undefined;
@@ -144,7 +144,7 @@ export class LoneNode {
 
 export const ref = (id: NodeId, inc = 1): NodeRef => ({ id, inc });
 
-/** The ids of those a message of that kind went to. */
+/** Returns the ids of the nodes to which a message of this kind was sent. */
 export function receivers(sent: readonly Sent[], kind: Kind): NodeId[] {
   return sent.filter(({ message }) => message.kind === kind).map(({ to }) => to);
 }

@@ -1,4 +1,4 @@
-/** A member of the first view of three, for tests of single rules: what they all begin with. */
+/** The common fixture for tests of individual rules: a member of the first view of three nodes. */
 import { firstView, type View } from '../membership.ts';
 import { nextView } from '../next-view.ts';
 import type { Ballot } from '../paxos/ballot.ts';
@@ -8,7 +8,7 @@ import type { Accept } from './messages.ts';
 
 export const one = firstView([0, 1, 2]);
 
-/** View 2 without that node. */
+/** Returns view 2 without the given node. */
 export const without = (id: number): View =>
   nextView(
     one,
@@ -18,7 +18,7 @@ export const without = (id: number): View =>
 export const ballot = (round: number, id = 1, inc = 1): Ballot => ({ round, id, inc });
 export const zero = ballot(0, 0, 0);
 
-/** n1 in view 1, with everything on disk and a lease of its own acceptor and n2's. */
+/** Returns n1 in view 1, with a durable log and a lease granted by itself and n2. */
 export function member(config: ConstructorParameters<typeof LoneNode>[0] = {}): LoneNode {
   const n = new LoneNode(config);
   n.sync();

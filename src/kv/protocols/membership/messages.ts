@@ -1,6 +1,6 @@
 /**
- * Messages of the reliable membership (paper §3.1, §8). All may be lost, repeated and
- * reordered. The sender is the identity of the link, not a field.
+ * The messages of the reliable membership service (§3.1 and §8 of the paper). Any of them may be lost, duplicated or
+ * reordered. The sender is identified by the link rather than by a field.
  */
 import { nodeName } from '../../../base/node-name.ts';
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
@@ -8,34 +8,34 @@ import { type View, printView } from '../membership.ts';
 import type { Accepted } from '../paxos/acceptor.ts';
 import { type Ballot, printBallot } from '../paxos/ballot.ts';
 
-/** "I am alive, and I ask for a lease" (L-1). */
+/** A liveness signal that also requests a lease (L-1). */
 export interface Heartbeat {
   readonly kind: 'HB';
-  /** Names this round of requests; the holder remembers when it sent it. */
+  /** The sequence number of this round of requests, by which the leaseholder looks up the send time. */
   readonly seq: number;
-  /** Epoch of the latest view the sender knows; 0: none. */
+  /** The epoch of the latest view that the sender knows, or 0 if it knows none. */
   readonly epoch: number;
-  /** Ids that the sender hears, itself included. */
+  /** The ids from which the sender receives heartbeats, including its own. */
   readonly hears: readonly NodeId[];
-  /** The sender is in no view and wants to be. */
+  /** Whether the sender is not in a view and wants to join. */
   readonly join: boolean;
-  /** The sender is a shadow that has copied everything. */
+  /** Whether the sender is a shadow that has copied all data. */
   readonly caughtUp: boolean;
-  /** The sender wants to be left out of the next view. */
+  /** Whether the sender wants to be removed from the next view. */
   readonly leaving: boolean;
 }
 
-/** Answer of an acceptor: a lease of `leaseUs` counted from the request, or none (L-2). */
+/** An acceptor's response to a heartbeat, which may grant a lease of `leaseUs` counted from the request (L-2). */
 export interface HeartbeatAck {
   readonly kind: 'HB_ACK';
-  /** A late grant to an earlier incarnation must not match. */
+  /** The grantee, so that a late grant to an earlier incarnation is not mistaken for a current one. */
   readonly to: NodeRef;
   readonly seq: number;
   readonly grant: boolean;
   readonly leaseUs: number;
 }
 
-/** A round of Paxos about the view of this epoch. */
+/** The header of a Paxos message about the view whose epoch is `slot`. */
 interface OfBallot {
   readonly slot: number;
   readonly ballot: Ballot;
@@ -59,7 +59,7 @@ export interface AcceptedMessage extends OfBallot {
   readonly kind: 'ACCEPTED';
 }
 
-/** "A lease that this view takes away has not run out yet; I will answer when it has". */
+/** Tells the proposer that the acceptor will respond once the leases that the view revokes have expired. */
 export interface Hold extends OfBallot {
   readonly kind: 'HOLD';
   readonly leftUs: number;
@@ -71,19 +71,19 @@ export interface Nack extends OfBallot {
   readonly promised: Ballot;
 }
 
-/** A view that was chosen. */
+/** Announces a chosen view. */
 export interface Decide {
   readonly kind: 'DECIDE';
   readonly view: View;
 }
 
-/** "Is there a newer view than this epoch's?" */
+/** Requests a view newer than this epoch's. */
 export interface ViewRequest {
   readonly kind: 'VIEW_REQ';
   readonly epoch: number;
 }
 
-/** "I stopped serving and never will again under this identity" (L-7). */
+/** Announces that this incarnation has permanently stopped serving (L-7). */
 export interface Relinquish {
   readonly kind: 'RELINQUISH';
 }
@@ -101,7 +101,7 @@ export type MembershipMessage =
   | ViewRequest
   | Relinquish;
 
-/** One line for transcripts, traces and logs. */
+/** Formats a message as one line for transcripts, traces and logs. */
 export function showMembershipMessage(m: MembershipMessage): string {
   switch (m.kind) {
     case 'HB': {

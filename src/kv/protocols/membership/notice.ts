@@ -1,9 +1,9 @@
-/** What a replica's log says at its usual level: a line per view, and when it may serve and when not. */
+/** The membership events that a replica logs at the default level: view changes and lease changes. */
 import type { NodeRef } from '../../../base/operation.ts';
 import type { ProtocolEvent } from '../machine.ts';
 import { type View, printView } from '../membership.ts';
 
-/** The line for an event; undefined: it is for traces only. */
+/** Returns the log line for an event, or undefined if the event appears only in traces. */
 export function notice(event: ProtocolEvent): string | undefined {
   return NOTICES[event.type]?.(event.detail as Detail);
 }
@@ -18,11 +18,11 @@ interface Detail {
 const NOTICES: Readonly<Record<string, (detail: Detail) => string>> = {
   install: ({ self, view, promoted }) => {
     const copies = view.shadow.some((ref) => ref.id === self.id);
-    return `${printView(view)}${copies ? ': copies the data' : promoted ? ': promoted, it has all data' : ''}`;
+    return `${printView(view)}${copies ? ': copying data' : promoted ? ': promoted to full member' : ''}`;
   },
-  leave: ({ view }) => `${printView(view)}: not in it any more, everything is forgotten`,
-  serves: () => 'has a lease: serves',
-  lapse: ({ agoUs }) => `its lease ran out ${Math.round(agoUs / 1000)} ms ago: refuses`,
-  lost: ({ view }) => `LOST: no full member of ${printView(view)} has its memory any more`,
-  found: ({ view }) => `not lost after all: somebody knows a later view than ${view.epoch}`,
+  leave: ({ view }) => `${printView(view)}: removed from the view, discarded all data`,
+  serves: () => 'lease acquired: serving requests',
+  lapse: ({ agoUs }) => `lease expired ${Math.round(agoUs / 1000)} ms ago: rejecting requests`,
+  lost: ({ view }) => `LOST: every full member of ${printView(view)} has lost its data`,
+  found: ({ view }) => `data is not lost: a peer knows a view later than ${view.epoch}`,
 };

@@ -8,7 +8,7 @@ import { reliableMembership } from './reliable-membership.ts';
 const { heartbeatUs, leaseUs, suspectUs } = TIMES;
 
 describe('an acceptor that lost its disk', () => {
-  /** Its second life, on an empty disk. */
+  /** Returns the node's second incarnation, with an empty disk. */
   const amnesiac = (): LoneNode => {
     const n = new LoneNode({}, 7);
     n.sync();
@@ -17,7 +17,7 @@ describe('an acceptor that lost its disk', () => {
   const back = nextView(one, [ref(1), ref(2)], [ref(0, 7)]);
   const vote = (n: LoneNode): unknown => reliableMembership.standing(n.state, n.nowUs).vote;
 
-  test('does not vote, and cannot be told to while the view may be one it decided on', () => {
+  test('does not vote, and cannot be repaired while it may have voted on the current view', () => {
     const n = amnesiac();
     expect(n.get(ref(1), acceptWithout(2))).toEqual([]);
     n.get(ref(1), { kind: 'DECIDE', view: without(0) });
@@ -27,7 +27,7 @@ describe('an acceptor that lost its disk', () => {
     expect(n.get(ref(1), { kind: 'PREPARE', slot: 3, ballot: ballot(1) })).toEqual([]);
   });
 
-  test('votes on later views once a view holds its new life, and remembers that', () => {
+  test('votes again once a view includes its new incarnation, and persists that', () => {
     const n = amnesiac();
     n.get(ref(1), { kind: 'DECIDE', view: back });
     expect(vote(n)).toBe('lost');
@@ -35,7 +35,7 @@ describe('an acceptor that lost its disk', () => {
     expect(n.replies.at(-1)).toEqual({ result: { type: 'done' }, after: n.state.recordLsn });
     expect(n.records.at(-1)).toMatchObject({ votes: true, chosen: back, accepted: null });
     expect(vote(n)).toBe('yes');
-    // The slot of the view that took it in, and those before, are decided.
+    // The slot of the view that admitted it, and all earlier slots, are decided.
     expect(receivers(n.get(ref(1), acceptWithout(2)), 'DECIDE')).toEqual([1]);
     n.get(ref(1), { kind: 'PREPARE', slot: 3, ballot: ballot(1) });
     expect(n.last('PROMISE')).toMatchObject({ slot: 3, accepted: null });
@@ -43,7 +43,7 @@ describe('an acceptor that lost its disk', () => {
     expect(vote(again)).toBe('yes');
   });
 
-  test('waits out the leases that its former life may have granted', () => {
+  test('waits for the leases that its previous incarnation may have granted', () => {
     const n = amnesiac();
     n.get(ref(1), { kind: 'DECIDE', view: back });
     n.order('mend');
@@ -57,7 +57,7 @@ describe('an acceptor that lost its disk', () => {
     expect(n.last('ACCEPTED')).toMatchObject({ slot: 3 });
   });
 
-  test('one that votes hears that nothing is to do; a later node that it never did', () => {
+  test('repair is a no-op for a voting acceptor and an error for a non-acceptor', () => {
     const n = member();
     n.order('mend');
     expect(n.replies.at(-1)).toMatchObject({ result: { type: 'done' } });
@@ -68,7 +68,7 @@ describe('an acceptor that lost its disk', () => {
 });
 
 describe('leave and join', () => {
-  test('who leaves serves until a view without it is proposed, and is told when it is decided', () => {
+  test('a leaving node serves until its removal is proposed, and responds when it is decided', () => {
     const n = member();
     n.order('leave');
     expect(n.last('HB')).toMatchObject({ leaving: true, join: false });
@@ -85,14 +85,14 @@ describe('leave and join', () => {
     expect(reliableMembership.standing(n.state, n.nowUs)).toMatchObject({ left: true });
   });
 
-  test('who is outside already has left as soon as that is written down', () => {
+  test('a non-member completes LEAVE as soon as it is persisted', () => {
     const outside = new LoneNode({}, 2, [record({ chosen: without(0) })]);
     outside.order('leave');
     expect(outside.replies).toEqual([{ result: { type: 'done' }, after: outside.records.length }]);
     expect(outside.records.at(-1)).toMatchObject({ left: true });
   });
 
-  test('who joins is told when it serves', () => {
+  test('a joining node completes JOIN when it starts serving', () => {
     const n = member();
     n.order('join');
     expect(n.replies).toEqual([]);
@@ -103,7 +103,7 @@ describe('leave and join', () => {
     expect(n.replies).toEqual([{ result: { type: 'done' }, after: n.state.recordLsn }]);
   });
 
-  test('an order that takes long is answered with what it waits for', () => {
+  test('a command that times out reports what it is waiting for', () => {
     const late = (n: LoneNode, hears: readonly number[] = []): string => {
       for (let us = 0; us < 60 * suspectUs; us += heartbeatUs) {
         expect(n.replies).toEqual([]);
@@ -132,7 +132,7 @@ describe('leave and join', () => {
     expect(late(copying, [1])).toMatch(/^ERR it is still copying/);
   });
 
-  test('the later order wins; the earlier one hears of it', () => {
+  test('a later command supersedes an earlier one, which fails', () => {
     const n = member();
     n.order('join');
     n.order('leave');
@@ -141,7 +141,7 @@ describe('leave and join', () => {
     expect(n.replies.at(-1)?.result).toMatchObject({ message: 'HERMES JOIN came after it' });
   });
 
-  test('nobody can join where everything is lost', () => {
+  test('rejects JOIN when the data is lost', () => {
     const n = new LoneNode({}, 2, [record()]);
     n.order('join');
     for (const id of [1, 2]) n.hear(ref(id, 2), { join: true });
@@ -149,7 +149,7 @@ describe('leave and join', () => {
     expect(n.replies.at(-1)?.result).toMatchObject({ code: 'LOST' });
   });
 
-  test('a second order changes nothing', () => {
+  test('a repeated command has no effect', () => {
     const n = member();
     n.order('leave');
     const written = n.records.length;
@@ -157,7 +157,7 @@ describe('leave and join', () => {
     expect(n.records.length).toBe(written);
   });
 
-  test('the order is taken back before anything came of it', () => {
+  test('JOIN cancels a LEAVE that has not taken effect', () => {
     const n = member();
     n.order('leave');
     n.order('join');
@@ -166,7 +166,7 @@ describe('leave and join', () => {
     expect(n.order('join')).toEqual([]);
   });
 
-  test('who stopped serving is let go all the same, and comes back as a new incarnation', () => {
+  test('a node that has stopped serving is still removed, and rejoins as a new incarnation', () => {
     const n = member();
     n.order('leave');
     n.get(ref(1), acceptWithout(0));
@@ -177,7 +177,7 @@ describe('leave and join', () => {
     expect(n.reborn).toBe(1);
   });
 
-  test('who left stays out over a restart, until it is told to join', () => {
+  test('a node that left stays out across a restart until it is told to join', () => {
     const left = record({ left: true, chosen: without(0) });
     const n = new LoneNode({}, 2, [left]);
     n.beat();
@@ -190,7 +190,7 @@ describe('leave and join', () => {
     expect(stopped.reborn).toBe(1);
   });
 
-  test('the last full member may not leave, nor anybody before there is a view', () => {
+  test('rejects LEAVE from the last full member or before the first view', () => {
     const n = member();
     n.get(ref(1), { kind: 'DECIDE', view: nextView(one, [ref(0)]) });
     n.order('leave');
@@ -203,7 +203,7 @@ describe('leave and join', () => {
 });
 
 describe('LOST', () => {
-  test('when a later incarnation of every full member was heard, and somebody holds data: no more', () => {
+  test('is reported when every full member has restarted, and cleared when a later view appears', () => {
     const n = new LoneNode({}, 2, [record()]);
     n.hear(ref(1, 2), { join: true });
     n.beat();
@@ -216,7 +216,7 @@ describe('LOST', () => {
     expect(n.lost).toBe(false);
   });
 
-  test('not while a later view may have been chosen at this acceptor', () => {
+  test('is not reported while this acceptor may have accepted a later view', () => {
     const accepted = { ballot: ballot(3), value: without(0) };
     const n = new LoneNode({}, 2, [record({ promised: ballot(3), accepted })]);
     for (const id of [1, 2]) n.hear(ref(id, 2), { join: true });
@@ -224,7 +224,7 @@ describe('LOST', () => {
     expect(n.lost).toBe(false);
   });
 
-  test('not while one waits here for leases to run out', () => {
+  test('is not reported while this acceptor is holding a proposal until leases expire', () => {
     const n = new LoneNode({}, 2, [record()]);
     n.get(ref(1, 2), acceptWithout(0));
     for (const id of [1, 2]) n.hear(ref(id, 2), { join: true });

@@ -1,6 +1,6 @@
 /**
- * An operator's orders, JOIN and LEAVE: each is answered when it has come true, or, when that takes
- * long, with what it waits for. It stays in force all the same.
+ * Handles the admin commands JOIN, LEAVE and MEND. JOIN and LEAVE complete once they have taken effect. If that takes
+ * too long, they return an error that says what they are waiting for, but remain in force.
  */
 import { nodeName } from '../../../base/node-name.ts';
 import type { NodeId } from '../../../base/operation.ts';
@@ -13,10 +13,9 @@ import { beat } from './heartbeat.ts';
 import { holdUs } from './lease.ts';
 import type { MembershipCommand, Order, MembershipStep } from './state.ts';
 
-/** How long an order may take before its giver hears why, in suspicion times. */
+/** The timeout of an admin command, as a multiple of the suspicion timeout. */
 const PATIENCE = 60;
 
-/** An operator asks. */
 export function takeOrder(step: MembershipStep, id: number, { f }: MembershipCommand): void {
   const { s, nowUs, out } = step;
   if (f === 'mend') return mend(step, id);
@@ -30,7 +29,7 @@ export function takeOrder(step: MembershipStep, id: number, { f }: MembershipCom
   s.orders = [...s.orders, { id, f, untilUs }];
 }
 
-/** Answers the orders that have come true, and those that took too long. After every step. */
+/** Runs after every step to complete the commands that have taken effect or timed out. */
 export function settleOrders(step: MembershipStep): void {
   const { s, out, nowUs } = step;
   for (const order of s.orders) {
@@ -84,13 +83,13 @@ function names(ids: readonly NodeId[]): string {
 }
 
 /**
- * An acceptor that lost its disk votes again, from the next view on.
+ * Lets an acceptor that lost its disk vote again, starting with the next view.
  *
- * Sound only while the present view holds this incarnation. What its former life promised or accepted
- * concerned views up to the first that was not yet decided when the disk was lost. A view that holds
- * this incarnation was proposed after that, so it is that one or a later one: of all that is still to
- * be decided the former life knew nothing. It may have granted leases; so this life waits them out
- * before it lets a view take one away.
+ * This is safe only while the current view includes this incarnation. The previous incarnation's promises and
+ * acceptances concerned views up to the first one that was undecided when the disk was lost. A view that includes this
+ * incarnation was proposed after the loss, so it is that view or a later one, and the previous incarnation took no part
+ * in any slot that is still open. It may have granted leases, so this incarnation waits for them to expire before it
+ * accepts a view that revokes one.
  */
 function mend(step: MembershipStep, id: number): void {
   const { s, nowUs, out } = step;
@@ -111,7 +110,7 @@ function mendFault({ s }: MembershipStep): string | undefined {
   return 'the others have to take it in first: a view without it does not show that what it promised before is over';
 }
 
-/** Why a node may not leave; undefined: it may. */
+/** Returns the reason why this node may not leave, if there is one. */
 function leaveFault({ s }: MembershipStep): string | undefined {
   if (s.chosen.epoch === 0) return 'there is no view yet that it could leave';
   const last = s.chosen.full.length === 1 && has(s.chosen.full, s.self);
@@ -121,8 +120,8 @@ function leaveFault({ s }: MembershipStep): string | undefined {
 }
 
 /**
- * Asks to be left out of the next view, and does not ask to be let in again. It serves on until a
- * view without it is proposed: by then others are known to hold the data.
+ * Asks to be removed from the next view and not to rejoin. The node keeps serving until a view without it is proposed,
+ * at which point other nodes are known to hold the data.
  */
 function leave(step: MembershipStep): void {
   const { s } = step;
@@ -133,8 +132,8 @@ function leave(step: MembershipStep): void {
 }
 
 /**
- * Takes back `leave`. Who stopped serving cannot go on under this identity (L-7): still a member, it
- * comes back once the view without it is there; outside already, it is born anew at once.
+ * Cancels `leave`. An incarnation that has stopped serving cannot resume (L-7): if it is still a member, it rejoins
+ * after its removal; otherwise it starts a new incarnation immediately.
  */
 function rejoin(step: MembershipStep): void {
   const { s } = step;

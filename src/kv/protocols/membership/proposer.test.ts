@@ -8,7 +8,7 @@ import { ballot, member, one, record, without, zero } from './member.case.ts';
 const { leaseUs, suspectUs, heartbeatUs, stepUs } = TIMES;
 
 describe('proposer', () => {
-  /** All beat until `id` has been silent for the suspicion time. */
+  /** Runs heartbeats on all other nodes until `id` is suspected. */
   function silence(n: LoneNode, id: number): void {
     for (let us = 0; us <= suspectUs; us += heartbeatUs) {
       for (const other of [1, 2]) if (other !== id) n.hear(ref(other), { hears: [0, 3 - id] });
@@ -16,7 +16,7 @@ describe('proposer', () => {
     }
   }
 
-  test('phase 1, phase 2, DECIDE: a silent member is removed', () => {
+  test('removes a silent member through phase 1, phase 2 and DECIDE', () => {
     const n = member();
     n.nowUs += 1;
     silence(n, 2);
@@ -35,7 +35,7 @@ describe('proposer', () => {
     expect(n.records.at(-1)).toMatchObject({ chosen: without(2), accepted: null });
   });
 
-  test('asks again at every heartbeat those that have not answered', () => {
+  test('retransmits to unresponsive acceptors on every heartbeat', () => {
     const n = member();
     silence(n, 2);
     n.sync();
@@ -43,7 +43,7 @@ describe('proposer', () => {
     expect(receivers(n.beat(), 'PREPARE')).toEqual([1, 2]);
   });
 
-  test('what phase 1 finds goes first', () => {
+  test('proposes a value found in phase 1 instead of its own', () => {
     const n = member();
     silence(n, 2);
     const { slot, ballot: mine } = n.last('PREPARE')!;
@@ -58,7 +58,7 @@ describe('proposer', () => {
     expect(n.last('ACCEPT')?.view).toEqual(found);
   });
 
-  test('who came back in time is not removed: the view is chosen when phase 1 is over', () => {
+  test('chooses the view after phase 1, so a member that recovers in time is kept', () => {
     const n = member();
     silence(n, 2);
     const { slot, ballot: mine } = n.last('PREPARE')!;
@@ -70,7 +70,7 @@ describe('proposer', () => {
     expect(n.state.proposal).toBeNull();
   });
 
-  test('outranked, it waits; behind, it teaches', () => {
+  test('backs off after a higher ballot, and sends DECIDE to an acceptor that is behind', () => {
     const n = member();
     silence(n, 2);
     const { slot, ballot: mine } = n.last('PREPARE')!;
@@ -92,7 +92,7 @@ describe('proposer', () => {
     expect(n.state.proposal).not.toBeNull();
   });
 
-  test('answers to what is over are ignored', () => {
+  test('ignores responses to an abandoned proposal', () => {
     const n = member();
     expect(n.get(ref(1), { kind: 'PROMISE', slot: 2, ballot: ballot(1), accepted: null })).toEqual(
       [],
@@ -101,7 +101,7 @@ describe('proposer', () => {
     expect(n.get(ref(1), { kind: 'HOLD', slot: 2, ballot: ballot(1), leftUs: 1 })).toEqual([]);
   });
 
-  test('higher ids let lower ones go first, and wait while the proposal of another waits', () => {
+  test('lets lower ids propose first, and waits while another proposal is held', () => {
     const n = new LoneNode({ self: 1 });
     n.get(ref(0), { kind: 'DECIDE', view: one });
     n.sync();
@@ -125,7 +125,7 @@ describe('proposer', () => {
     }
   });
 
-  test('what it accepted and nobody decided is asked for, even without a wish of its own', () => {
+  test('completes an accepted but undecided view even if it wants no change', () => {
     const accepted = { ballot: ballot(3), value: nextView(one, one.full, [ref(5)]) };
     const n = new LoneNode({}, 2, [record({ promised: ballot(3), accepted })]);
     expect(n.last('PREPARE')).toBeUndefined();
@@ -134,7 +134,7 @@ describe('proposer', () => {
     expect(n.last('PREPARE')?.ballot).toEqual(ballot(4, 0, 2));
   });
 
-  test('an own view that could not serve any more is given up', () => {
+  test("abandons its own proposal when the view's members have crashed", () => {
     const n = member();
     silence(n, 2);
     const { slot, ballot: mine } = n.last('PREPARE')!;
@@ -149,7 +149,7 @@ describe('proposer', () => {
     expect(n.state.defeats).toBe(1);
   });
 
-  test('a process that was paused suspects nobody for it', () => {
+  test('suspects no peer because of its own pause', () => {
     const n = member();
     n.beat(10 * suspectUs);
     expect(n.last('HB')?.hears).toEqual([0, 1, 2]);

@@ -8,19 +8,19 @@ import { reliableMembership } from './reliable-membership.ts';
 const { suspectUs, heartbeatUs, stepUs, stableUs } = TIMES;
 
 describe('heartbeats', () => {
-  test('who knows less is taught, who knows more is asked', () => {
+  test('sends DECIDE to a peer with an older epoch and VIEW_REQ to one with a newer epoch', () => {
     const n = member();
     expect(receivers(n.hear(ref(1), { epoch: 0 }), 'DECIDE')).toEqual([1]);
     expect(receivers(n.hear(ref(1), { epoch: 2 }), 'VIEW_REQ')).toEqual([1]);
   });
 
-  test('an earlier incarnation is neither heard nor granted', () => {
+  test('ignores heartbeats from an earlier incarnation and grants it nothing', () => {
     const n = member();
     n.hear(ref(2, 2), { join: true });
     expect(n.hear(ref(2))).toEqual([]);
   });
 
-  test('the data path’s hints: a later epoch is asked for once, a full copy is told', () => {
+  test('requests a later epoch once on a hint, and reports a completed state transfer', () => {
     const n = member();
     const behind = (epoch: number) =>
       n.hint((m, out) => m.behind(n.state, epoch, ref(2), n.nowUs, out)).length;
@@ -40,14 +40,14 @@ describe('heartbeats', () => {
   });
 });
 
-test('a long log is written anew at boot: only its last record counts', () => {
+test('compacts a long log to its last record at boot', () => {
   const many = Array.from({ length: 65 }, (_, i) => record({ promised: ballot(i) }));
   const n = new LoneNode({}, 2, many);
   expect(n.records).toEqual([many.at(-1)]);
   expect(new LoneNode({}, 2, many.slice(1)).records).toEqual([]);
 });
 
-test('requests and clients that leave are none of its business', () => {
+test('ignores client requests and disconnections', () => {
   const n = member();
   const { state, nowUs } = n;
   n.hint((m, out) => {
@@ -60,7 +60,7 @@ test('requests and clients that leave are none of its business', () => {
   expect(n.sent).toEqual([]);
 });
 
-test('the state is saved as it is, in the middle of everything', () => {
+test('saves and restores its state in the middle of a proposal', () => {
   const n = member({ seed: 5 });
   n.order('leave');
   n.get(ref(1), acceptWithout(0));

@@ -1,10 +1,9 @@
 /**
- * Reliable membership (paper §3.1 and §8): views chosen by Paxos, one instance per epoch; leases
- * granted by a majority of acceptors; no view that takes a lease away before it ran out. On the port
- * that the data path knows.
+ * The reliable membership service (§3.1 and §8 of the paper). Views are chosen by one Paxos instance per epoch, leases
+ * are granted by a majority of acceptors, and no view revokes a lease before it has expired.
  *
- * The acceptors are the nodes of the start, for the whole life of the cluster; data members come and
- * go by views. An acceptor that lost its disk stays silent for ever.
+ * The initial members are the acceptors for the lifetime of the cluster, whereas data members change with each view. An
+ * acceptor that loses its disk stops voting until an operator repairs it.
  */
 import type { MembershipTiming } from './timing.ts';
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
@@ -48,7 +47,7 @@ export const reliableMembership: Membership<
   init(config: Config<MembershipTiming>, boot, nowUs, out, port) {
     const s = boots(config, boot, nowUs);
     const step: MembershipStep = { s, nowUs, out, port };
-    // The first boot leaves a record: one without it later has lost its disk.
+    // The first boot writes a record, so an empty log at a later boot means that the disk was lost.
     if (boot.records.length === 0) persist(step);
     else if (boot.records.length > RECORDS_KEPT) s.recordLsn = out.checkpoint([recordOf(s)]);
     if (s.chosen.epoch > 0) port.view(s.chosen);
@@ -66,7 +65,7 @@ export const reliableMembership: Membership<
 
   suspect() {},
 
-  // Asked once per heartbeat at most: the answer to the heartbeat carries the view as well.
+  // Each epoch is requested only once, because responses to heartbeats also carry the view.
   behind(s, epoch, from, _nowUs, out) {
     if (epoch > s.chosen.epoch && epoch > s.askedFor) {
       s.askedFor = epoch;
@@ -116,7 +115,7 @@ function boots(
     held: new Map(),
     round: config.bugs.has('ballot-reuse') ? 0 : (record?.promised.round ?? 0),
     defeats: 0,
-    // After a restart it hears first who else is there.
+    // After a restart, wait for heartbeats from other nodes before proposing.
     quietUntilUs: record === undefined ? 0 : nowUs + config.timing.stepUs,
     beatUs: nowUs,
     recordLsn: 0,
@@ -134,10 +133,13 @@ function boots(
   };
 }
 
-/** A log of more records than this is written anew at the next boot: only the last one counts. */
+/** A longer log is compacted at the next boot. Only its last record matters. */
 const RECORDS_KEPT = 64;
 
-/** As it was; fresh at the first boot; none where there is nothing to remember and should be. */
+/**
+ * Restores the acceptor, or creates it at the first boot. Returns null for a non-acceptor or one that has lost its
+ * disk.
+ */
 function bootAcceptor(
   acceptors: readonly NodeId[],
   self: NodeRef,
@@ -179,7 +181,7 @@ type Handlers = {
   ) => void;
 };
 
-/** Keyed by the kind: a new kind that nobody handles does not compile. */
+/** The mapped type makes a missing handler a compile error. */
 const HANDLERS: Handlers = {
   HB: onHeartbeat,
   HB_ACK: (step, from, m) => onHeartbeatAck(step, from.id, m),
@@ -204,7 +206,7 @@ function receive(step: MembershipStep, from: NodeRef, m: MembershipMessage): voi
   );
 }
 
-/** Who proposes first: the lowest acceptor that is heard, as far as this node can tell. */
+/** Returns the node that proposes first: the live acceptor with the lowest id, as far as this node knows. */
 function leaderOf(s: MembershipState, nowUs: number): NodeId | null {
   const { suspectUs } = s.config.timing;
   const found = s.acceptors.find((id) =>
@@ -213,7 +215,7 @@ function leaderOf(s: MembershipState, nowUs: number): NodeId | null {
   return found ?? null;
 }
 
-/** Delivers what this node sent to itself, as far as the log allows. */
+/** Delivers the messages that this node sent to itself, once their log positions are durable. */
 function readMail(step: MembershipStep): void {
   const { s } = step;
   for (;;) {

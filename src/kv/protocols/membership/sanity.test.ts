@@ -6,10 +6,10 @@ import { viewFault } from './sanity.ts';
 
 const none: View = { epoch: 0, full: [], shadow: [], gen: {}, maxInc: {} };
 const one = firstView([0, 1, 2]);
-/** n3 restarted and copies. */
+/** In this view, n3 has restarted and is copying. */
 const two = nextView(one, [ref(0), ref(1)], [ref(2, 2)]);
 
-describe('an acceptor accepts', () => {
+describe('valid views', () => {
   test.each([
     ['the first view', none, one],
     ['a removal', one, nextView(one, [ref(0), ref(1)])],
@@ -26,7 +26,7 @@ describe('an acceptor accepts', () => {
   });
 });
 
-describe('and refuses', () => {
+describe('invalid views', () => {
   const good = nextView(one, [ref(0), ref(1)]);
   test.each<[string, View, View, RegExp]>([
     ['a skipped epoch', one, { ...good, epoch: 3 }, /next epoch/],

@@ -1,32 +1,33 @@
 /**
- * What an acceptor demands of a view before it accepts it. A majority of acceptors
- * demands it of every view that is chosen, so it holds for the whole chain of views (L3).
+ * Validates a view before an acceptor accepts it. Every chosen view was validated by a majority, so these conditions
+ * hold for the whole sequence of views (L3).
  */
 import { nodeName } from '../../../base/node-name.ts';
 import type { NodeRef } from '../../../base/operation.ts';
 import { type View, has, isMember } from '../membership.ts';
 
-/** What is wrong with `next` as the successor of `chosen`; undefined: nothing. */
+/** Returns the reason why `next` is not a valid successor of `chosen`, if there is one. */
 export function viewFault(chosen: View, next: View): string | undefined {
   const first = chosen.epoch === 0;
   const members = [...next.full, ...next.shadow];
   if (next.epoch !== chosen.epoch + 1) return 'not the next epoch';
   if (next.full.length === 0) return 'no full member';
-  if (new Set(members.map((ref) => ref.id)).size !== members.length) return 'two members of one id';
+  if (new Set(members.map((ref) => ref.id)).size !== members.length)
+    return 'two members have the same id';
   if (!first && !next.full.some((ref) => has(chosen.full, ref)))
-    return 'no full member of the view before: all data would be lost';
+    return 'no full member of the previous view remains, so all data would be lost';
   for (const ref of next.full)
     if (!first && !isMember(chosen, ref))
-      return `${nodeName(ref.id)} is full without having been a shadow`;
+      return `${nodeName(ref.id)} became a full member without having been a shadow`;
   for (const ref of next.shadow)
-    if (has(chosen.full, ref)) return `${nodeName(ref.id)} goes back from full to shadow`;
+    if (has(chosen.full, ref)) return `${nodeName(ref.id)} was demoted from full member to shadow`;
   return (
     members.map((ref) => refFault(chosen, next, ref)).find((fault) => fault !== undefined) ??
     historyFault(chosen, next, members)
   );
 }
 
-/** The highest incarnations: as they were, raised by the members. */
+/** Checks that `maxInc` is the previous table, raised to the incarnations of the members. */
 function historyFault(chosen: View, next: View, members: readonly NodeRef[]): string | undefined {
   const ids = Object.keys({ ...chosen.maxInc, ...next.maxInc }).map(Number);
   const wrong = ids.find((id) => {
@@ -36,7 +37,7 @@ function historyFault(chosen: View, next: View, members: readonly NodeRef[]): st
   return wrong === undefined ? undefined : `the highest incarnation of ${nodeName(wrong)} is wrong`;
 }
 
-/** Generations and incarnations of one member. */
+/** Checks the generation and incarnation of one member. */
 function refFault(chosen: View, next: View, ref: NodeRef): string | undefined {
   const name = nodeName(ref.id);
   if (isMember(chosen, ref))
@@ -44,8 +45,8 @@ function refFault(chosen: View, next: View, ref: NodeRef): string | undefined {
       ? undefined
       : `the generation of ${name} changed`;
   if (ref.inc <= (chosen.maxInc[ref.id] ?? 0))
-    return `${name} was in a view before under this incarnation`;
+    return `this incarnation of ${name} has already been in a view`;
   return next.gen[ref.id] === next.epoch
     ? undefined
-    : `the generation of ${name} is not the epoch it enters`;
+    : `the generation of ${name} is not the epoch in which it joins`;
 }

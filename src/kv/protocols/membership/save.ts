@@ -1,4 +1,4 @@
-/** The membership's state as canonical bytes: equal states have equal ones. */
+/** Serializes the membership state so that equal states have equal bytes. */
 import type { Reader, Writer } from '../../../base/bytes.ts';
 import {
   BOOL,
@@ -81,7 +81,7 @@ const STATE = struct<Omit<MembershipState, 'config' | 'quorum'>>({
   serves: BOOL,
   caughtUp: BOOL,
   lost: BOOL,
-  // Ids of administrators are below zero at real hosts.
+  // The server gives admin commands negative ids.
   orders: list(struct<Order>({ id: INT32, f: oneOf('join', 'leave'), untilUs: UINT })),
   mail: list(struct<MembershipState['mail'][number]>({ lsn: UINT, message: MESSAGE })),
 });

@@ -1,14 +1,14 @@
-/** Commands of scripts for protocols with the reliable membership. */
+/** Script commands for protocols that use the reliable membership service. */
 import type { ScriptWord } from '../script/script-words.ts';
 import { HEARTBEAT_TIMER } from './heartbeat.ts';
 
 export const MEMBERSHIP_WORDS = {
-  /** `beat [n1 …]`: the heartbeats of all nodes are due, or of these, in this order. */
+  /** `beat [n1 …]` fires the heartbeat timer of the given nodes in order, or of all nodes. */
   beat: (world, names) => {
     const nodes = names.length > 0 ? names.map((name) => world.node(name)) : world.nodes;
     for (const node of nodes) if (node.up) world.fire(node, HEARTBEAT_TIMER);
   },
-  /** `form`: all hear each other, agree on view 1, and serve. */
+  /** `form` exchanges heartbeats until view 1 is chosen and all nodes are serving. */
   form: (world) => {
     world.settle();
     for (let round = 0; round < 4; round++)
@@ -20,5 +20,5 @@ export const MEMBERSHIP_WORDS = {
   },
 } satisfies Readonly<Record<string, ScriptWord>>;
 
-/** What transcripts are silent about. */
+/** The timers and messages that transcripts omit. */
 export const QUIET = { quietTimers: [HEARTBEAT_TIMER], quietMessages: ['HB', 'HB_ACK'] } as const;

@@ -1,6 +1,4 @@
-/**
- * State of the reliable membership of one node: acceptor, proposer, lease holder and detector in one.
- */
+/** The membership state of one node, which acts as acceptor, proposer, leaseholder and failure detector. */
 import type { MembershipTiming } from './timing.ts';
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import type { Random } from '../../../base/random.ts';
@@ -14,75 +12,77 @@ import type { Detector } from './detector.ts';
 import type { Grants, Lease } from './lease.ts';
 import type { MembershipMessage } from './messages.ts';
 
-/** A proposal that takes away a lease which has not run out. */
+/** A proposal that is held because it revokes an unexpired lease. */
 export interface Waiting {
   readonly from: NodeId;
   readonly ballot: Ballot;
   readonly view: View;
 }
 
-/** What this node is after: to be in the view, to be let out of it, or to stay out until told. */
+/** Whether this node wants to be in the view, or to leave it and stay out until it is told to join. */
 export type Intent = 'member' | 'left';
 
-/** A command of an operator. */
+/** An admin command for the membership service. */
 export interface MembershipCommand {
   readonly f: 'leave' | 'join' | 'mend';
 }
 
-/** A command that has not come true yet. */
+/** An admin command that has not taken effect yet. */
 export interface Order {
   readonly id: number;
   readonly f: 'leave' | 'join';
-  /** When its giver is told what it waits for. */
+  /** The time at which the command times out. */
   readonly untilUs: number;
 }
 
 export interface MembershipState {
   readonly config: Config<MembershipTiming>;
   readonly self: NodeRef;
-  /** The nodes of the start, for the whole life of the cluster: as they were written down then. */
+  /** The initial members, as persisted at the first boot. They are the acceptors for the lifetime of the cluster. */
   readonly acceptors: readonly NodeId[];
   readonly quorum: number;
   readonly random: Random | undefined;
-  /** Latest view known to be chosen; epoch 0: none yet. */
+  /** The latest view known to be chosen. Its epoch is 0 before the first view. */
   chosen: View;
-  /** Null: no acceptor, or one that lost its memory and must stay silent. */
+  /** The acceptor state, or null if this node is not an acceptor or has lost its disk. */
   acceptor: Acceptor<View> | null;
   readonly grants: Grants;
   waiting: Waiting | null;
   proposal: Proposal<View> | null;
-  /** Acceptors that answered HOLD, and until when there is no use in asking them again. */
+  /** For each acceptor that responded with HOLD, the time before which retransmitting is pointless. */
   readonly held: Map<NodeId, number>;
-  /** Highest round seen or used in the open slot. */
+  /** The highest round seen or used in the open slot. */
   round: number;
-  /** Own proposals for the open slot that were outranked. */
+  /** The number of this node's proposals for the open slot that were preempted. */
   defeats: number;
-  /** No new proposal before then: back-off after being outranked. */
+  /** The end of the backoff, before which no new proposal starts. */
   quietUntilUs: number;
-  /** When the last heartbeat was sent; a late one means that this node did not run. */
+  /** The time of the last heartbeat. A late heartbeat indicates that this node was paused. */
   beatUs: number;
-  /** Position of the latest record: what reveals it waits for that. 0: on disk since the boot. */
+  /**
+   * The log position of the latest record, which dependent messages wait for, or 0 if nothing was appended since boot.
+   */
   recordLsn: number;
-  /** Since when this node would rather have another view. */
+  /** The time since which this node has wanted a different view. */
   wantSinceUs: number | null;
   readonly lease: Lease;
   readonly detector: Detector;
   intent: Intent;
-  /** It has had a lease since it last noticed that it had none: for the log. */
+  /** Whether the node had a lease when it last checked. It is used only for logging. */
   serves: boolean;
   orders: readonly Order[];
-  /** This shadow has copied everything. */
+  /** Whether this shadow has copied all data. */
   caughtUp: boolean;
-  /** Highest epoch that was asked for after a data message showed it. */
+  /** The highest epoch that was requested because a data message revealed it. */
   askedFor: number;
-  /** For every full member a later incarnation was heard: nobody holds the data any more. */
+  /** Whether every full member is known to have restarted, so that the data is lost. */
   lost: boolean;
-  /** Answers to itself, each until its log position is durable. */
+  /** The messages that this node sent to itself, each waiting for its log position to become durable. */
   mail: { readonly lsn: number; readonly message: MembershipMessage }[];
   durableLsn: number;
 }
 
-/** What the handlers of one step share. */
+/** The context shared by the handlers of one step. */
 export interface MembershipStep {
   readonly s: MembershipState;
   readonly nowUs: number;
@@ -90,7 +90,7 @@ export interface MembershipStep {
   readonly port: ViewPort;
 }
 
-/** True if the planted bug of that name is on. */
+/** Reports whether the named bug is injected. */
 export function bug(s: MembershipState, name: string): boolean {
   return s.config.bugs.has(name);
 }

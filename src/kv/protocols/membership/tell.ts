@@ -1,4 +1,4 @@
-/** What traces tell of views, leases and suspicion, beside messages, answers and keys. */
+/** Converts view, lease and suspicion events into trace annotations. */
 import { nodeName } from '../../../base/node-name.ts';
 import type { NodeRef } from '../../../base/operation.ts';
 import type { ProtocolEvent } from '../machine.ts';
@@ -19,7 +19,7 @@ export function tell(event: ProtocolEvent): Told | undefined {
     case 'lapse':
       return { type: 'lease', held: false };
     case 'drop':
-      return note('drops it: not of this view', event.key);
+      return note('drops a message from another view', event.key);
     case 'suspect':
       return note(`suspects ${nodeName((event.detail as NodeRef).id)}`);
     case 'lost':

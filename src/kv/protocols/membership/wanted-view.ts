@@ -1,14 +1,14 @@
-/** What a node would propose at this moment, from what it knows. */
+/** Determines the view that a node would propose, given what it currently knows. */
 import type { View } from '../membership.ts';
 import { type ChooseInput, chooseView } from './choose-view.ts';
 import { type MembershipStep, bug } from './state.ts';
 
-/** Undefined: it is content, or nothing better is possible. */
+/** Returns undefined if the current view is adequate or cannot be improved. */
 export function wantedView(step: MembershipStep): View | undefined {
   return chooseView(outlook(step));
 }
 
-/** What the choice of a view is made from. */
+/** Collects the inputs for `chooseView`. */
 export function outlook({ s, nowUs }: MembershipStep): ChooseInput {
   const { heartbeatUs, suspectUs, stableUs, stepUs } = s.config.timing;
   return {

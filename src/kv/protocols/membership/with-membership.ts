@@ -1,6 +1,6 @@
 /**
- * What protocols with the reliable membership have in common beside it: messages of both parts in one codec,
- * the log of the acceptors, and the words by which members come and go.
+ * The properties shared by protocols that use the reliable membership service: a combined message codec, the acceptor
+ * log and the admin commands.
  */
 import { FIRST_FRAME } from '../message-codec.ts';
 import type { MessageCodec, Protocol } from '../protocol.ts';
@@ -19,7 +19,10 @@ type Shared<M> = Pick<
   'messages' | 'records' | 'notice' | 'show' | 'admin' | 'members' | 'adminHelp'
 >;
 
-/** @param data messages of the data path, @param show one of them in a line */
+/**
+ * @param data The codec for data path messages.
+ * @param show Formats a data path message as one line.
+ */
 export function withMembership<M extends { readonly kind: string }>(
   data: MessageCodec<M>,
   show: (message: M) => string,
@@ -46,9 +49,9 @@ export function withMembership<M extends { readonly kind: string }>(
     },
     members: { join: 'JOIN', leave: 'LEAVE', mend: 'MEND' },
     adminHelp: [
-      'HERMES JOIN         be let in again after HERMES LEAVE; answers when this replica serves',
-      'HERMES LEAVE        leave the view and stay out; answers when the others go on without it',
-      'HERMES MEND         decide on views again after this replica lost its disk, once it is a member',
+      'HERMES JOIN         rejoin after HERMES LEAVE; returns when this replica is serving',
+      'HERMES LEAVE        leave the view and stay out; returns when a view without this replica is chosen',
+      'HERMES MEND         resume voting on views after a disk loss; the replica must have rejoined',
     ],
   };
 }

@@ -1,4 +1,4 @@
-/** What all models of these bounds have, whatever acts on their nodes. */
+/** Builds the parts of a model that depend only on the bounds, which is everything except the environment. */
 import { type Protocol, timingOf } from '../protocol.ts';
 import { type Bounds, JUDGED } from './bounds.ts';
 import type { ClientRequest } from './clients.ts';

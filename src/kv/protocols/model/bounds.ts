@@ -1,8 +1,8 @@
-/** How large a model is: what clients may ask, and what may go wrong. All that `hermes explore` has flags for. */
+/** The bounds of a model: the allowed client requests and faults. They correspond to the flags of `hermes explore`. */
 
 /**
- * `bag`: a message is consumed when it arrives; losses and repetitions are charged to the environment.
- * `set`: a message stays for ever and may arrive any number of times, or never.
+ * In a `bag`, delivery consumes a message, and losses and duplicates count against the fault budget. In a `set`, a
+ * message is never removed and may be delivered any number of times, or never.
  */
 export type Network = 'bag' | 'set';
 
@@ -10,37 +10,41 @@ export type Network = 'bag' | 'set';
 export interface Bounds {
   readonly nodes: number;
   readonly keys: number;
-  /** Blind writes, by node. */
+  /** The number of blind writes at each node. */
   readonly writes: readonly number[];
-  /** Read-modify-writes, by node. */
+  /** The number of read-modify-writes at each node. */
   readonly rmws: readonly number[];
-  /** Reads, by node. For protocols that send messages for a read; where it takes none, all reads are made. */
+  /**
+   * The number of reads at each node, for protocols whose reads send messages. Local reads are probed in every state.
+   */
   readonly reads: readonly number[];
-  /** Members that may be removed from a view, by a true or a false suspicion. */
+  /** The number of members that may be removed from a view, whether or not they have actually failed. */
   readonly removals: number;
-  /** Restarts, each with loss of memory. Where members come and go, a node that restarted may join again. */
+  /**
+   * The number of restarts, each of which loses volatile state. With dynamic membership, a restarted node may rejoin.
+   */
   readonly restarts: number;
   readonly network: Network;
-  /** In a bag: messages that may be lost, and repeated. */
+  /** The number of messages that a `bag` network may lose (`loss`) and duplicate (`dup`). */
   readonly loss: number;
   readonly dup: number;
-  /** How often a timer may go off after which something is sent again, or somebody stands for election. */
+  /** The number of times that a retransmission or election timer may fire. */
   readonly resends: number;
   /**
-   * Hermes only. `any`: a reader waits at every node, so that any Invalid key may be replayed at any time.
-   * `orphans`: only updates whose last writer is no member are replayed, at once after a view change.
+   * For Hermes only. With `any`, a read waits at every node, so any Invalid key may be replayed at any time. With
+   * `orphans`, only updates whose last writer was removed are replayed, immediately after a view change.
    */
   readonly replays: 'any' | 'orphans';
   readonly bugs: readonly string[];
   readonly options: Readonly<Record<string, boolean | number>>;
-  /** Invariants by name; undefined: all, and linearizability. */
+  /** The names of the invariants to check. If undefined, all of them and linearizability are checked. */
   readonly invariants: readonly string[] | undefined;
   readonly symmetry: boolean;
-  /** Leave out states that others stand for. */
+  /** Whether to skip states that are subsumed by others. */
   readonly reduce: boolean;
 }
 
-/** Nobody asks for anything; every message may be lost, repeated and reordered; no bugs. */
+/** The default bounds: no requests, no bugs, and a network that may lose, duplicate and reorder every message. */
 export const PLAIN: Bounds = {
   nodes: 3,
   keys: 1,
@@ -61,5 +65,5 @@ export const PLAIN: Bounds = {
   reduce: true,
 };
 
-/** Name of the judgement of what clients were told, among the invariants. */
+/** The name under which the linearizability check appears among the invariants. */
 export const JUDGED = 'linearizable';

@@ -1,24 +1,24 @@
-/** The clients of an explored model: who may ask for what, in which order, and what was asked so far. */
+/** The clients of a model: the requests that they may issue, their order, and which have been issued so far. */
 import { latin1Bytes, latin1Text } from '../../../base/encodings.ts';
 import { nodeName } from '../../../base/node-name.ts';
 import type { Command, NodeId } from '../../../base/operation.ts';
 import type { Bounds } from './bounds.ts';
 import type { Charge, Choice, NodeStep } from './model.ts';
 
-/** A request that a client may make once. */
+/** A request that a client may issue once. */
 export interface ClientRequest {
   readonly node: NodeId;
-  /** Of what kind it is: a place in `ClientsSoFar.asked`. */
+  /** The request type, as an index into `ClientState.issued`. */
   readonly kind: number;
-  /** Its place among the requests of its node and kind, which are made in this order. */
+  /** Its index among the requests of the same node and type, which are issued in order. */
   readonly nth: number;
   readonly id: number;
   readonly command: Command;
 }
 
-/** The part of an environment's state that is about clients. */
+/** The client-related part of an environment's state. */
 export interface ClientsSoFar {
-  /** By node: how many blind writes, read-modify-writes and reads were asked for. */
+  /** For each node, the number of blind writes, read-modify-writes and reads issued so far. */
   readonly asked: readonly (readonly number[])[];
   readonly charged: Readonly<Record<Charge, number>>;
 }
@@ -27,7 +27,7 @@ export function keysOf(bounds: Bounds): readonly string[] {
   return Array.from({ length: bounds.keys }, (_, i) => `k${i}`);
 }
 
-/** Every update writes a value of its own. On several keys any of them may be the key of a request. */
+/** Lists all possible requests. Each update writes a unique value, and a request may target any key. */
 export function clientRequests(bounds: Bounds): readonly ClientRequest[] {
   const found: ClientRequest[] = [];
   let value = 0;
@@ -57,8 +57,8 @@ export function nothingAsked(nodes: number): ClientsSoFar {
 }
 
 /**
- * The next request of each client. `atOnce`: it is made only when its node begins it in the same step, for
- * protocols in which one that waits in a queue shows nothing new.
+ * Returns the next request of each client. With `atOnce`, a request is enabled only if its node starts it in the same
+ * step, which suits protocols where a queued request adds no new behaviour.
  */
 export function nextRequests<E extends ClientsSoFar>(
   e: E,
@@ -79,7 +79,7 @@ export function nextRequests<E extends ClientsSoFar>(
     });
 }
 
-/** The state after one more message was lost or repeated, or timer went off; undefined: there may be no more. */
+/** Returns the state after one more loss, duplication or timeout, or undefined if the budget is exhausted. */
 export function chargedWith<E extends ClientsSoFar>(
   e: E,
   what: Charge,

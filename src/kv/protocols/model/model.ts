@@ -1,136 +1,141 @@
 /**
- * What the explorer looks at: real machines, a network, and an environment that acts on them. There is no
- * second model of the protocol: every step of a node is a step of its machine.
+ * The system that the explorer checks: real state machines, a network and an environment that acts on them. There is no
+ * separate model of the protocol, because every step of a node runs the real implementation.
  */
 import type { Command, NodeId, NodeRef } from '../../../base/operation.ts';
 import type { Config, Input, Invariant } from '../machine.ts';
 import type { Protocol } from '../protocol.ts';
 import type { Bounds, Network } from './bounds.ts';
 
-// The parameters below name what the parts of one model share; the engine does not look inside.
+// The type parameters only relate the parts of one model to each other; the explorer treats them as opaque.
 // eslint-disable-next-line @typescript-eslint/no-explicit-any
 type Any = any;
 
-/** A node begins a new life: its memory is gone, its log is what it was. */
+/** Restarts a node as a new incarnation, which loses its volatile state but keeps its log. */
 export interface BootInput {
   readonly kind: 'boot';
 }
 
-/** What clients may ask, by request number. */
+/** The commands that clients may issue, by request id. */
 export type Requests = ReadonlyMap<number, Command>;
 
-/** An input to one node, under a name that tells it from the node's other inputs. */
+/** An input to one node, with a name that is unique among that node's inputs. */
 export interface NodeInput {
   readonly name: string;
   readonly input: Input<unknown, unknown> | BootInput;
-  /** Number of the message that arrives. */
+  /** The id of the delivered message, if the input is a delivery. */
   readonly letter?: number;
   readonly when?: (state: unknown) => boolean;
   readonly atOnce?: boolean;
 }
 
-/** One input to one node, as a part of a choice. */
+/** One input to one node, as part of a choice. */
 export interface NodeStep<S = Any, A = Any> {
   readonly node: NodeId;
-  /** Names the input: two steps of a node with one name have the same input. Shown to people. */
+  /** The display name, which also identifies the input: steps of a node with the same name must have the same input. */
   readonly name: string;
   readonly input: Exclude<Input<never, A>, { kind: 'message' }> | BootInput;
-  /** Part of `name`'s meaning: the choice exists only where this holds before the step. */
+  /**
+   * A guard that enables the choice only in states where it holds. Steps with the same name must have the same guard.
+   */
   readonly when?: (state: S) => boolean;
-  /** The choice exists only if the node begins or answers this request in the same step. */
+  /** Enables the choice only if the node issues or completes this request in the same step. */
   readonly atOnce?: boolean;
 }
 
-/** Something that the environment may do next, all of it in one step. */
+/** An atomic action that the environment may take next. */
 export interface Choice<E, S = Any, A = Any> {
   readonly name: string;
   readonly next: E;
   readonly steps: readonly NodeStep<S, A>[];
 }
 
-/** What may be charged to the environment. */
+/** The kinds of event that count against the environment's budget. */
 export type Charge = 'loss' | 'dup' | 'timer';
 
 /**
- * Whatever acts on the nodes: clients, view changes, restarts. Its state is plain data; equal data
- * with fields in one order are one state.
+ * Everything that acts on the nodes: clients, view changes and restarts. Its state is plain data, and states are equal
+ * if their JSON is equal.
  */
 export interface Environment<E = Any, S = Any, A = Any> {
   readonly initial: E;
-  /** Depends on `e` alone. */
+  /** Returns the enabled choices, which must depend only on `e`. */
   choices(e: E): readonly Choice<E, S, A>[];
-  /** The state, and an input, with other ids; absent: neither has ids in it. Wanted for `alike`. */
+  /**
+   * Applies a permutation of node ids to the state (or, in `renamed`, to an input), for symmetry reduction. Both may be
+   * omitted if there are no ids to permute.
+   */
   permuted?(e: E, to: readonly NodeId[]): E;
   renamed?(input: NodeInput, node: NodeId, to: readonly NodeId[]): NodeInput;
-  /** The state after one more of these; undefined: there may be no more. */
+  /** Returns the state after one more such event, or undefined if the budget is exhausted. */
   charge(e: E, what: Charge): E | undefined;
 }
 
-/** What may be forgotten or set equal, since nothing that follows depends on it. */
+/** Describes the details that the explorer may ignore because they cannot affect later behaviour. */
 export interface Abstraction<S = Any, M = Any> {
-  /** Sets fields without influence to one value, in place, after every step. */
+  /** Normalizes irrelevant fields in place after every step. */
   forget?(state: S): void;
-  /** The message does nothing here, and never will, whatever comes. */
+  /** Reports whether the message has no effect on this node in this or any later state. */
   dead?(message: M, state: S): boolean;
-  /** In a set, a message that does all that this one does and perhaps sends more; undefined: none is. */
+  /** In a `set` network, returns a message that has all the effects of this one and may send more, if there is one. */
   stronger?(message: M): M | undefined;
-  /** Replaces the saved bytes as that by which states of a node are told apart. */
+  /** Returns the key that distinguishes a node's states, instead of their saved bytes. */
   nodeIdentity?(state: S): string;
-  /** The same for messages; undefined: it is never sent. */
+  /** Returns the key that distinguishes messages, or undefined to discard the message. */
   messageIdentity?(message: M, from: NodeRef, to: NodeId): string | undefined;
-  /** Who gets a message; absent: the addressee alone. */
+  /** Returns the receivers of a message. By default, only its addressee receives it. */
   receivers?(message: M, from: NodeRef, to: NodeId): readonly NodeId[];
-  /** What arrives; absent: what was sent. */
+  /** Transforms a message on delivery. By default, it is delivered unchanged. */
   arrive?(message: M, state: S): M;
 }
 
-/** `free`: goes off at any time. `charged`: as often as the environment lets it. */
+/** A `free` timer may fire at any time, whereas a `charged` timer counts against the environment's budget. */
 export type TimerLaw = 'free' | 'charged' | 'never';
 
 export interface Model<S = Any, M = Any, A = Any, G = Any, E = Any> {
   readonly protocol: Protocol<S, M, unknown, A, G>;
-  /** One for each node, by id. */
+  /** The configuration of each node, indexed by id. */
   readonly configs: readonly Config[];
   readonly network: Network;
   readonly environment: Environment<E, S, A>;
   readonly timer: (name: string) => TimerLaw;
-  /** What clients may ask, by request number. */
+  /** The commands that clients may issue, by request id. */
   readonly requests: Requests;
-  /** Asked of each node after each of its steps: reads that are always made. */
+  /** The reads that are issued at each node after each of its steps. */
   readonly probes: readonly Command[];
-  /** True: a probe that is not answered at once waits; false: it is withdrawn. */
+  /** Whether a probe that does not complete immediately stays pending instead of being withdrawn. */
   readonly probesWait: boolean;
-  /** By name; checked in every state. Empty: no ghost is kept either, unless `linearizable`. */
+  /** The invariants to check in every state, by name. If there are none, no protocol ghost state is kept. */
   readonly invariants: Readonly<Record<string, Invariant<S, M, G>>>;
-  /** Judge what clients are told. */
+  /** Whether to check client responses for linearizability. */
   readonly linearizable: boolean;
   readonly abstraction: Abstraction<S, M>;
   /**
-   * True: what a node appends is on its disk at once. Where no node restarts, a slow disk does what a slow
-   * network does, and need not be looked at. Default: it is written at any later moment, or never.
+   * Whether appended records become durable immediately. Without restarts, a slow disk is equivalent to a slow network
+   * and need not be explored. By default, a sync may happen at any later time, or never.
    */
   readonly fastDisks?: boolean;
   /**
-   * In a set, deliveries that change nothing but what is under way are made at once: more messages never
-   * take a step away. Leaves out states that another one stands for. Default: no.
+   * Whether a `set` network immediately performs deliveries that change only the in-flight messages. This is sound
+   * because additional messages never disable a step. The default is false.
    */
   readonly reduce?: boolean;
-  /** Groups of nodes that nothing tells apart but their ids; empty: no symmetry is used. */
+  /** The groups of nodes that differ only by id. Symmetry reduction is disabled if there are none. */
   readonly alike: readonly (readonly NodeId[])[];
 }
 
-/** What is wrong with a state. */
+/** An invariant violation in a state. */
 export interface Violation {
-  /** Name of an invariant; `linearizable`; `crash`: the machine threw. */
+  /** The name of the invariant, `linearizable`, or `crash` if the state machine threw. */
   readonly name: string;
   readonly message: string;
 }
 
-/** The models that a protocol brings. */
+/** The custom models of a protocol. */
 export interface Models {
-  /** The one of this size. Throws a `UserError` on bounds that it has no use for. */
+  /** Builds the model for these bounds. Throws a `UserError` for unsupported bounds. */
   of(bounds: Bounds): Model;
-  /** A model with a name of its own, and what it is; undefined: there is none of that name. */
+  /** Returns a named model and its description, or undefined for an unknown name. */
   named?(
     name: string,
     bugs: readonly string[],

@@ -1,6 +1,6 @@
 /**
- * The model of a protocol that brings none of its own: clients that ask, nodes that restart with their logs,
- * and a network that loses, repeats and reorders. Enough where nothing else has to happen first.
+ * The generic model for protocols without a custom one: client requests, restarts that keep the log, and a network that
+ * loses, duplicates and reorders messages. It suffices for protocols that need no setup.
  */
 import { nodeName } from '../../../base/node-name.ts';
 import type { NodeId } from '../../../base/operation.ts';
@@ -21,12 +21,12 @@ interface SoFar extends ClientsSoFar {
   readonly restarts: number;
 }
 
-/** Throws a `UserError` on what the protocol has no part in. */
+/** Throws a `UserError` for bounds that the protocol does not support. */
 export function plainModel(protocol: Protocol, bounds: Bounds): Model {
   if (bounds.removals > 0)
     throw new UserError(
-      `The members of ${protocol.name} are not removed in a model.`,
-      'Leave --removals out.',
+      `The model of ${protocol.name} does not support removing members.`,
+      'Omit --removals.',
     );
   const requests = clientRequests(bounds);
   const nodes = Array.from({ length: bounds.nodes }, (_, id) => id);

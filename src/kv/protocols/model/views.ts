@@ -1,10 +1,9 @@
 /**
- * The environment of a data path whose membership is scripted: clients with a few operations, view changes
- * that a membership could decide on, restarts with loss of memory.
+ * The environment of a data path with scripted membership: a few client operations, the view changes that a membership
+ * service could decide, and restarts that lose volatile state.
  *
- * What the lease of a real membership guarantees is kept: when a view without a node is chosen, that
- * node has no lease any more. Who installs it when, who skips an epoch, and whether a removed node ever
- * hears of it, is open.
+ * It preserves the lease guarantee of the real service: a node's lease has expired by the time a view without it is
+ * chosen. Nodes may install a view at any time, skip epochs, or never learn of their removal.
  */
 import { nodeName } from '../../../base/node-name.ts';
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
@@ -21,32 +20,32 @@ import {
 } from './clients.ts';
 import type { Choice, Environment, NodeInput, NodeStep } from './model.ts';
 
-/** What the environment has done so far. */
+/** The state of the environment. */
 export interface ViewsSoFar extends ClientsSoFar {
-  /** Chosen views after the first. */
+  /** The views chosen after the first one. */
   readonly views: readonly View[];
-  /** Lives of each node so far. */
+  /** The current incarnation of each node. */
   readonly lives: readonly number[];
   readonly removals: number;
   readonly restarts: number;
   readonly joins: number;
 }
 
-/** What the environment sees of a node. */
+/** The membership state of a node, as the environment observes it. */
 export interface Membered {
   readonly self: NodeRef;
-  /** Epoch of the view that it has installed; 0: none. */
+  /** The epoch of its installed view, or 0 if it has none. */
   readonly epoch: number;
-  /** As a shadow it has copied everything. */
+  /** Whether it is a shadow that has copied all data. */
   readonly copied: boolean;
 }
 
-/** What protocols differ in. @typeParam S state of a node */
+/** The protocol-specific options of the environment. @typeParam S The state of a node. */
 export interface Viewed<S> {
   readonly look: (state: S) => Membered;
-  /** A request is made only when its node begins it in the same step. */
+  /** Whether a request is enabled only if its node starts it in the same step. */
   readonly atOnce: boolean;
-  /** Planted bug: shadows become full members whatever they have copied. */
+  /** Whether to inject the bug that promotes shadows before they have copied the data. */
   readonly early: boolean;
 }
 
@@ -91,7 +90,7 @@ export function viewsEnvironment<S>(
   };
 }
 
-/** Any node may install any view that it is in; one that is not in it any more begins a new life. */
+/** Any node may install any view that includes it. A node that learns of its removal starts a new incarnation. */
 function installs<S>(e: ViewsSoFar, members: readonly NodeId[], viewed: Viewed<S>): Chosen[] {
   return e.views.flatMap((view) =>
     members.map((node): Chosen => {
@@ -107,7 +106,7 @@ function install<S>(node: NodeId, view: View, { look }: Viewed<S>): NodeStep {
   const own = refOf(view, node);
   return {
     node,
-    name: `${own === undefined ? 'leaves for' : 'installs'} ${printView(view, true)}`,
+    name: `${own === undefined ? 'is removed by' : 'installs'} ${printView(view, true)}`,
     input: { kind: 'admin', id: 0, command: { f: 'view', view } },
     when(state) {
       const { self, epoch } = look(state as S);
@@ -118,7 +117,7 @@ function install<S>(node: NodeId, view: View, { look }: Viewed<S>): NodeStep {
   };
 }
 
-/** What stood at a node stands where the node goes. */
+/** Permutes an array that is indexed by node id. */
 function moved<T>(items: readonly T[], to: readonly NodeId[]): readonly T[] {
   const found = [...items];
   for (const [id, item] of items.entries()) found[to[id] as number] = item;
@@ -134,7 +133,7 @@ function renamedView(view: View, to: readonly NodeId[]): View {
   return { epoch, full: name(full), shadow: name(shadow), gen: table(gen), maxInc: table(maxInc) };
 }
 
-/** The lease of a removed member is over before the view without it is chosen. */
+/** A member's lease expires before the view that removes it is chosen. */
 function removals(e: ViewsSoFar, bounds: Bounds, members: readonly NodeId[]): Chosen[] {
   if (e.removals === bounds.removals) return [];
   return members.flatMap((node) => {
@@ -154,7 +153,7 @@ function restarts(e: ViewsSoFar, bounds: Bounds, members: readonly NodeId[]): Ch
   });
 }
 
-/** A new life enters as a shadow; the view drops the one before. */
+/** A new incarnation joins as a shadow, in a view that drops the previous incarnation. */
 function joins(e: ViewsSoFar, bounds: Bounds, members: readonly NodeId[]): Chosen[] {
   if (e.joins === bounds.restarts) return [];
   const last = latest(e);
@@ -169,7 +168,7 @@ function joins(e: ViewsSoFar, bounds: Bounds, members: readonly NodeId[]): Chose
   });
 }
 
-/** A shadow that has copied everything becomes a full member, and gets a lease. */
+/** A shadow that has copied all data becomes a full member and gets a lease. */
 function promotions<S>(e: ViewsSoFar, { look, early }: Viewed<S>): Chosen[] {
   const last = latest(e);
   return last.shadow
@@ -191,7 +190,7 @@ function choose(e: ViewsSoFar, view: View, step: NodeStep): Chosen {
 
 function lease(node: NodeId, unlimited: boolean): NodeStep {
   const command = { f: 'lease', untilUs: unlimited ? Infinity : 0 } as const;
-  const name = unlimited ? 'gets a lease' : 'has no lease any more';
+  const name = unlimited ? 'gets a lease' : 'loses its lease';
   return { node, name, input: { kind: 'admin', id: 0, command } };
 }
 

@@ -1,4 +1,4 @@
-/** What a node promises, and accepts (PX-2, PX-3, PX-5, PX-7, PX-11). */
+/** The acceptor role: promising ballots and accepting values (PX-2, PX-3, PX-5, PX-7, PX-11). */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import { positionOf } from '../rsm/log.ts';
 import { addPeer, newPeer, onPiece, patience } from '../rsm/replication.ts';
@@ -11,12 +11,12 @@ import { type PaxosState, NO_LEADERSHIP } from './state.ts';
 export const ELECTION = 'election';
 export const HEARTBEAT = 'heartbeat';
 
-/** PX-1: the time begins anew after which it wants to lead. */
+/** PX-1: restarts the election timeout. */
 export function awaitLeader(s: PaxosState): void {
   s.out.setTimer(ELECTION, patience(s, s.promised === 0));
 }
 
-/** Nothing below this ballot any more. Whatever it led is over. */
+/** Promises to ignore lower ballots, and steps down if this node was leading. */
 export function promise(s: PaxosState, ballot: number): void {
   s.promised = ballot;
   s.promiseLsn = s.out.append({ kind: 'promised', ballot });
@@ -34,23 +34,23 @@ export function stepDown(s: PaxosState): void {
 }
 
 export function onPrepare(s: PaxosState, { id }: NodeRef, m: Prepare): void {
-  // Whoever was removed while it was away deposes nobody. The leader tells it.
+  // A node that was removed while it was down must not depose the leader. The leader informs it of its removal.
   if (s.leader !== null && s.leader !== id && !hasVote(s, id)) {
     if (s.role === 'leader' && !s.peers.has(id)) addPeer(s, id, newPeer(s.proposed + 1, s.nowUs));
     return;
   }
   if (m.ballot < s.promised) return refuse(s, id);
   if (m.ballot > s.promised) promise(s, m.ballot);
-  // On disk are the promise, and all that it tells of.
+  // The promise is sent only once it and the entries that it reports are durable.
   s.out.send(id, promiseOf(s, m.behind));
 }
 
-/** PX-3 */
+/** PX-3: rejects a low ballot by reporting the promised one. */
 function refuse({ promised, out }: PaxosState, to: NodeId): void {
   out.send(to, { kind: 'HIGHER', ballot: promised }, 0);
 }
 
-/** PX-2: what it has accepted behind a slot. Where slots are gone, the state stands for them. */
+/** PX-2: builds a promise with the entries accepted after a slot, and a snapshot if some of them were compacted. */
 export function promiseOf(s: PaxosState, behind: number): Promise {
   const { promised: ballot, base, entries, config } = s;
   const isGone = behind < base.index;
@@ -74,7 +74,7 @@ export function onAccept(s: PaxosState, from: NodeRef, m: Accept): void {
   const kind = m.kind === 'ACCEPT' ? 'ACCEPTED' : 'HEARD';
   const say = (ok: boolean, index: number, after: number): void =>
     s.out.send(from.id, { kind, ballot, ok, index, round }, after);
-  // Slots are accepted in order. What was accepted in an earlier ballot says nothing about what is chosen.
+  // Slots are accepted in order. An entry from an earlier ballot does not prove what was chosen.
   const known = Math.max(s.commit, s.agreed);
   if (before.index > known) return say(false, known + 1, s.promiseLsn);
   for (const [i, entry] of entries.entries()) accept(s, before.index + 1 + i, entry);

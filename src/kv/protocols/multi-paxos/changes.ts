@@ -1,4 +1,4 @@
-/** Members that come and go (PX-10). */
+/** Reconfiguration in Multi-Paxos (PX-10). */
 import { ChangesOf } from '../rsm/changes.ts';
 import { isVoter } from '../rsm/members.ts';
 import { addPeer, newPeer } from '../rsm/replication.ts';
@@ -14,14 +14,14 @@ export const CHANGES = new ChangesOf<PaxosState>({
   teach(s, ids) {
     for (const id of ids) addPeer(s, id, newPeer(s.proposed + 1, s.nowUs));
   },
-  // Each slot has its own members, so that several may change at once.
+  // Each slot has its own configuration, so several members may change at once.
   change(s, { voters, next, ...rest }) {
     const members = { ...rest, voters: next ?? voters, next: null };
     propose(s, [{ term: s.promised, members }]);
   },
 });
 
-/** A leader that has removed itself goes on until that is over. */
+/** A leader that has removed itself steps down once the reconfiguration is complete. */
 export function settleChange(s: PaxosState): void {
   const { role, members, config, commit } = s;
   if (role === 'leader' && !isVoter(members, config.self) && commit >= settledAt(s)) stepDown(s);

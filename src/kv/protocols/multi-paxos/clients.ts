@@ -1,4 +1,7 @@
-/** Clients of a node, of which the leader takes updates, and a majority answers reads (PX-9, PX-12, PQ-1 to PQ-3). */
+/**
+ * Client requests: the leader orders updates, and either the leader or a quorum confirms reads (PX-9, PX-12, PQ-1 to
+ * PQ-3).
+ */
 import type { NodeRef } from '../../../base/operation.ts';
 import { type Question, ClientsOf, tell } from '../rsm/clients.ts';
 import { between, entriesOf, lastIndex } from '../rsm/log.ts';
@@ -8,7 +11,7 @@ import { isMajorityNow, othersOf, reachedNow } from './members.ts';
 import type { Ask, Top } from './messages.ts';
 import type { PaxosState } from './state.ts';
 
-/** Updates that may wait for a slot. */
+/** The maximum number of updates that may wait for a slot. */
 const MOST_WAITING = 100_000;
 
 export const CLIENTS = new ClientsOf<PaxosState>({
@@ -20,9 +23,10 @@ export const CLIENTS = new ClientsOf<PaxosState>({
     return true;
   },
 
-  /** PX-12: everything that may have been chosen before it led, and by a leader that is still one. */
+  /** PX-12: a read must see every slot that earlier leaders may have chosen, and this node must still be the leader. */
   confirm(s, to, question) {
-    // PX-10: others may have led members of whom it has not heard yet. It is asked again.
+    // PX-10: another leader may exist in a configuration that this node has not applied yet. The request will be
+    // retried.
     if (s.changing > s.commit) return;
     const index = Math.max(s.commit, s.begin);
     s.confirmations.push({ to, question, index, round: beat(s) });
@@ -32,17 +36,20 @@ export const CLIENTS = new ClientsOf<PaxosState>({
   survey,
 });
 
-/** A majority answered a round: when that was sent, this node led. */
+/**
+ * Releases the reads whose heartbeat round a majority has acknowledged, which proves leadership at the time it was
+ * sent.
+ */
 export function onConfirmed(s: PaxosState): void {
   answerConfirmed(s, (of) => reachedNow(s, of));
 }
 
-/** PQ-1: asks a majority, without a leader, for the highest slot that any of them has accepted. */
+/** PQ-1: asks a majority for its highest accepted slot, without involving the leader. */
 function survey(s: PaxosState, { life, id }: Question): boolean {
   const { config, clients, leader } = s;
   if (config.mode !== 'quorum') return false;
   const waitsFor = clients.batch?.index ?? null;
-  // PQ-3: nobody may work on that slot any more.
+  // PQ-3: the slot may have been abandoned, so ask the leader to fill it.
   if (waitsFor !== null && leader !== null) {
     if (leader === config.self) fill(s, waitsFor);
     else s.out.send(leader, { kind: 'FILL', slot: waitsFor }, 0);
@@ -69,7 +76,7 @@ export function onTop(s: PaxosState, from: NodeRef, m: Top): void {
   decide(s, m);
 }
 
-/** PQ-2: the read waits until everything up to there is carried out. */
+/** PQ-2: the read waits until the highest reported slot has been applied. */
 function decide(s: PaxosState, question: Question): void {
   const { config, tops, commit } = s;
   if (!isMajorityNow(s, (one) => tops.has(one))) return;

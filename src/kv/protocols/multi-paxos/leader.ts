@@ -1,4 +1,7 @@
-/** Whoever wants to lead learns what others may have chosen, and proposes it again (PX-1, PX-4, PX-6, PX-8, PX-9). */
+/**
+ * The leader role: a candidate learns which values may have been chosen and proposes them again (PX-1, PX-4, PX-6,
+ * PX-8, PX-9).
+ */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import { type LogEntry, isAwaited } from '../rsm/log.ts';
 import { isMajority } from '../rsm/members.ts';
@@ -29,7 +32,7 @@ import type { Accept, Accepted, Higher, Promise } from './messages.ts';
 import type { PaxosState } from './state.ts';
 import { ballotAfter } from './ballot.ts';
 
-/** PX-1: a ballot that nobody used, for it is written down before anybody hears of it. */
+/** PX-1: starts phase 1 with a new ballot. It is persisted before it is sent, so it is never reused. */
 export function stand(s: PaxosState): void {
   if (s.role === 'leader') return;
   s.leader = null;
@@ -45,7 +48,7 @@ function askForPromises(s: PaxosState): void {
     if (!promisedBy.includes(id)) s.out.send(id, { kind: 'PREPARE', ballot, behind }, promiseLsn);
 }
 
-/** PX-8: somebody else may lead. Only silence begins another ballot, or two would outbid each other for ever. */
+/** PX-8: steps down after preemption. Only a timeout starts a new ballot, which prevents duelling proposers. */
 export function onHigher(s: PaxosState, m: Higher): void {
   s.seen = Math.max(s.seen, m.ballot);
   if (m.ballot > s.promised && s.role !== 'acceptor') stepDown(s);
@@ -57,7 +60,7 @@ function hasPromised({ config, promisedBy }: PaxosState): (id: NodeId) => boolea
 
 export function onPromise(s: PaxosState, { id }: NodeRef, m: Promise): void {
   if (s.role === 'acceptor' || m.ballot !== s.promised || s.promisedBy.includes(id)) return;
-  // PX-10: as leader it has asked those that came.
+  // PX-10: a leader needs further promises only from newly added members.
   if (s.role === 'leader' && isMajorityNow(s, hasPromised(s))) return;
   s.promisedBy.push(id);
   learn(s, m);
@@ -66,7 +69,7 @@ export function onPromise(s: PaxosState, { id }: NodeRef, m: Promise): void {
   replicateToAll(s);
 }
 
-/** PX-4: of each slot what was accepted there in the highest ballot, which may be chosen. */
+/** PX-4: keeps, for each slot, the value accepted in the highest ballot, because it may have been chosen. */
 function learn(s: PaxosState, { behind, entries, state }: Promise): void {
   const { bugs } = s.config;
   if (state !== null && state.place.index > s.commit) install(s, state.place, state.bytes);
@@ -74,13 +77,13 @@ function learn(s: PaxosState, { behind, entries, state }: Promise): void {
     const slot = behind + 1 + i;
     const known = s.found.get(slot);
     const isHigher = known !== undefined && entry.term > known.term && !bugs.has('any-accepted');
-    // The own ones come last.
+    // The candidate's own entries are merged last.
     if (known === undefined || isHigher || bugs.has('own-value-first')) s.found.set(slot, entry);
   }
   s.begin = Math.max(s.begin, behind + entries.length);
 }
 
-/** PX-4: with the promises of a majority, its own on disk. */
+/** PX-4: becomes leader once a majority has promised and its own promise is durable. */
 export function takeOver(s: PaxosState): void {
   const { role, config, out, promiseLsn, durableLsn } = s;
   if (role !== 'candidate' || promiseLsn > durableLsn || !isMajorityNow(s, hasPromised(s))) return;
@@ -96,14 +99,14 @@ export function takeOver(s: PaxosState): void {
   replicateToAll(s);
 }
 
-/** PX-9: into the next slots, and to all at the same time. */
+/** PX-9: assigns the entries to the next slots and sends them to all acceptors in parallel. */
 export function propose(s: PaxosState, entries: readonly LogEntry[]): void {
   for (const entry of entries) s.waiting.push(entry);
   fillSlots(s);
   replicateToAll(s);
 }
 
-/** PX-4, PX-9, PX-10: as far as it is known whose the slots are, and those have promised. */
+/** Proposes into each slot whose configuration is known and has a quorum of promises (PX-4, PX-9, PX-10). */
 function fillSlots(s: PaxosState): void {
   const { promised: term, found, waiting } = s;
   const isPromised = isMajority(s.members, hasPromised(s));
@@ -122,7 +125,7 @@ function replicateToAll(s: PaxosState): void {
   for (const [id, peer] of s.peers) before = replicate(s, id, peer, before);
 }
 
-/** What a node lacks. Returns the last message, for the next node. */
+/** Sends a peer the entries that it lacks. Returns the last message so that it can be reused for the next peer. */
 function replicate(s: PaxosState, id: NodeId, peer: Peer, before?: Accept): Accept | undefined {
   const { promised: ballot, commit, round } = s;
   const make = (batch: Batch): Accept => ({ kind: 'ACCEPT', ballot, ...batch, commit, round });
@@ -136,7 +139,7 @@ function beatTo(s: PaxosState, id: NodeId, peer: Peer): void {
   s.out.send(id, { kind: 'BEAT', ballot, before, entries: [], commit, round }, 0);
 }
 
-/** A new round to all. Returns its number. */
+/** Starts a new heartbeat round and returns its number. */
 export function beat(s: PaxosState): number {
   s.round++;
   s.rounds.push([s.round, s.nowUs]);
@@ -153,7 +156,7 @@ export function onHeartbeat(s: PaxosState): void {
   s.out.setTimer(HEARTBEAT, s.config.timing.heartbeatUs);
 }
 
-/** Undefined: it is no answer to this leader. */
+/** Records a response from a peer. Returns undefined if it is not addressed to this leader's ballot. */
 function heard(s: PaxosState, id: NodeId, ballot: number): Peer | undefined {
   const peer = s.role === 'leader' && ballot === s.promised ? s.peers.get(id) : undefined;
   if (peer !== undefined) peer.heardUs = s.nowUs;
@@ -163,7 +166,7 @@ function heard(s: PaxosState, id: NodeId, ballot: number): Peer | undefined {
 export function onAccepted(s: PaxosState, { id }: NodeRef, m: Accepted): void {
   const peer = heard(s, id, m.ballot);
   if (peer === undefined) return;
-  // After a restart it does not know which of its values are those of this ballot, and begins anew.
+  // A restarted acceptor does not know which of its values belong to this ballot, so replication starts over.
   if (!m.ok) peer.match = Math.min(peer.match, m.index - 1);
   onAnswer(peer, m, m.kind === 'ACCEPTED');
   peer.next = Math.min(peer.next, s.proposed + 1);
@@ -176,12 +179,12 @@ export function onPiecedBy(s: PaxosState, { id }: NodeRef, m: Pieced): void {
   if (peer !== undefined && onPieced(peer, m) !== 'old') replicate(s, id, peer);
 }
 
-/** PX-6: what a majority has accepted in this ballot, on disk, is chosen. */
+/** PX-6: a value is chosen once a majority has durably accepted it in this ballot. */
 export function advance(s: PaxosState): void {
   if (s.role !== 'leader') return;
   const { self } = s.config;
   const accepted = acceptedTo(s, (id) => (id === self ? s.written : (s.peers.get(id)?.match ?? 0)));
-  // Others may know more slots to be chosen than it has proposed again.
+  // Peers may know of chosen slots beyond those that this leader has proposed again.
   const slot = Math.min(accepted, s.proposed);
   if (slot <= s.commit) return;
   const after = s.commit;
@@ -190,21 +193,21 @@ export function advance(s: PaxosState): void {
   if (s.changed !== changed) beginChange(s);
   fillSlots(s);
   if (s.proposed > proposed) replicateToAll(s);
-  // Whoever was asked waits for it; the others hear of it with what comes next.
+  // Notify peers whose clients wait for these slots. The others learn of them from the next message.
   for (const [id, peer] of s.peers)
     if (peer.next > s.proposed && isAwaited(s, after, id)) beatTo(s, id, peer);
 }
 
-/** PX-10: those that came have to promise, and slots are filled until the change is over. */
+/** PX-10: requests promises from the new members, and fills slots until the reconfiguration is complete. */
 function beginChange(s: PaxosState): void {
-  // It may have found the change when it began to lead, and not know those that came.
+  // The leader may have inherited the change from its predecessor and not track the new members yet.
   for (const id of othersOf(s))
     if (!s.peers.has(id)) addPeer(s, id, newPeer(s.proposed + 1, s.nowUs));
   s.fillTo = Math.max(s.fillTo, settledAt(s));
   if (!isMajority(s.members, hasPromised(s))) askForPromises(s);
 }
 
-/** PQ-3: somebody waits for a slot that nobody works on. */
+/** PQ-3: fills the slots up to one that a quorum read is waiting for. */
 export function fill(s: PaxosState, slot: number): void {
   if (s.role !== 'leader' || slot <= s.fillTo) return;
   s.fillTo = slot;

@@ -1,4 +1,4 @@
-/** What a node has accepted, on its disk, and what of it is carried out (PX-5, PX-7, PX-10, PX-11). */
+/** The persistent log of accepted values, and the application of chosen ones (PX-5, PX-7, PX-10, PX-11). */
 import { UINT, struct } from '../../codec/forms.ts';
 import {
   type LogEntry,
@@ -18,13 +18,13 @@ import { turnOf } from './members.ts';
 import type { PaxosRecord } from './messages.ts';
 import type { PaxosState } from './state.ts';
 
-/** An update may be proposed in several ballots: it is told by itself. */
+/** Identifies an entry by its update rather than its ballot, because an update may be proposed in several ballots. */
 export const byUpdate: NameOf = ({ write, members }) => {
   if (write !== undefined) return `${write.origin.id}.${write.origin.inc}/${write.id}`;
   return members === undefined ? 'nothing' : `members ${members.epoch}`;
 };
 
-/** PX-5: in the place of whatever was accepted there in an earlier ballot. What stands behind it stays. */
+/** PX-5: accepts a value, replacing any from an earlier ballot. Later slots are kept. */
 export function accept(s: PaxosState, slot: number, entry: LogEntry): void {
   if (slot <= s.base.index || termAt(s, slot) === entry.term) return;
   const lsn = s.out.append({ kind: 'entry', index: slot, entry });
@@ -43,18 +43,18 @@ export function commitTo(s: PaxosState, slot: number): void {
   if (s.changing > after) takeChanges(s, after);
   const gone = compactTo(s);
   if (gone !== undefined) forgetTo(s, gone);
-  // PX-10: whoever restarts must not ask the members before for slots that they have no part in.
+  // PX-10: after a restart, the node must not consult the old configuration about slots that it does not govern.
   const turn = turnOf(s);
   if (gone !== undefined || (after < turn && slot >= turn)) writeAll(s);
 }
 
-/** PX-10: the changes among what was carried out behind a slot. */
+/** PX-10: applies the configuration changes among the slots that were committed after `after`. */
 function takeChanges(s: PaxosState, after: number): void {
   for (let slot = after + 1; slot <= s.commit; slot++) {
     const { members } = s.entries[slot - s.base.index - 1] as LogEntry;
     if (members === undefined) continue;
     Object.assign(s, { before: s.members, members, changed: slot });
-    // PQ-4: a read that asked the members before asks again.
+    // PQ-4: a read that queried the old configuration must query the new one.
     s.tops = new Map();
     if (s.config.mode === 'quorum' && s.clients.batch !== null) s.clients.batch.index = null;
   }
@@ -65,25 +65,25 @@ function writeAll(s: PaxosState): void {
   s.promiseLsn = writeDown<PaxosRecord>(s, snapshotOf(s), promised);
 }
 
-/** The last change of members. */
+/** Encodes the latest configuration change. */
 export const CHANGE = struct<Pick<PaxosState, 'before' | 'members' | 'changed'>>({
   before: MEMBERS,
   members: MEMBERS,
   changed: UINT,
 });
 
-/** The state as it is, and the last change of members, if there was one. */
+/** Builds a snapshot of the current state, including the latest configuration change if there is one. */
 export function snapshotOf(s: PaxosState): Snapshot {
   return snapshotWith(s, (w) => {
     if (s.changed > 0) CHANGE.write(w, s);
   });
 }
 
-/** The state of the leader takes the place of the own one. False: these bytes are none. */
+/** Replaces the local state with a snapshot. Returns false if the bytes are not a valid snapshot. */
 export function install(s: PaxosState, place: Place, bytes: Uint8Array): boolean {
   const state = stateOf(bytes, CHANGE.read);
   if (state === undefined) return false;
-  // Whatever it has accepted behind that may be chosen.
+  // Entries accepted after the snapshot are kept because they may have been chosen.
   takeState(s, place, state, true);
   writeAll(s);
   return true;

@@ -1,6 +1,6 @@
 /**
- * Multi-Paxos (Lamport 1998; van Renesse and Altinbuken 2015): slots are filled by whoever leads, and a value is
- * chosen when a majority has accepted it in one ballot. The rules (PX-1 …) are those of docs/internals/paxos.md.
+ * Multi-Paxos (Lamport 1998; van Renesse and Altinbuken 2015). A leader proposes values for slots, and a value is
+ * chosen when a majority accepts it in one ballot. The rule numbers (PX-1 …) refer to docs/internals/paxos.md.
  */
 import { recallState } from '../rsm/log.ts';
 import { logMachine } from '../rsm/machine.ts';
@@ -83,11 +83,12 @@ export const paxosMachine = logMachine<PaxosState, PaxosMessage, PaxosRecord>({
     role,
     facts: { ballot: printBallot(promised), chosen: commit },
   }),
-  // Before that it is still proposing again what others may have chosen, and may find other members there.
+  // Until then, it is still re-proposing values that may have been chosen, which may include a configuration change.
   leads: ({ role, promised, proposed, begin, changing, commit }) =>
     role === 'leader' && proposed >= begin && changing <= commit ? promised : undefined,
   isMajority: (s, has, slot) => isMajority(membersOf(s, slot), has),
   nameOf: byUpdate,
-  // What is proposed again is on disk from before, whatever the new ballot waits for.
+  // A re-proposed value is already durable from an earlier ballot, even if the new ballot is still waiting for the
+  // disk.
   isOnDisk: () => true,
 });

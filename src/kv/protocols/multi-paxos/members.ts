@@ -1,26 +1,26 @@
 /**
- * Whose a slot is (PX-10). A change of members counts from `window` slots behind its own on. A leader proposes in a slot
- * only when it has carried out the one that lies so many before it: then it knows whose the slot is.
+ * Determines the configuration of each slot (PX-10). A change takes effect `window` slots after its own. A leader
+ * proposes into a slot only after applying the slot `window` before it, so it always knows the slot's configuration.
  */
 import type { NodeId } from '../../../base/operation.ts';
 import { type Members, ascending, allOf, isMajority, isVoter, reached } from '../rsm/members.ts';
 import type { PaxosState } from './state.ts';
 
-/** Slots that may be open at the same time. */
+/** The maximum number of slots in flight. */
 export const WINDOW = 256;
 
 export function windowOf({ config }: PaxosState): number {
   return (config.options['window'] as number | undefined) ?? WINDOW;
 }
 
-/** The last slot of the members before the latest change. */
+/** Returns the last slot that the previous configuration governs. */
 export function turnOf(s: PaxosState): number {
   return s.changed === 0 ? 0 : s.changed + windowOf(s) - 1;
 }
 
 /**
- * The slot with which a change is over: whoever has accepted anything there knows that it counts, and has written that
- * down. Those that went are not needed any more.
+ * Returns the slot at which a change is complete. Any node that has accepted a value there has persisted the new
+ * configuration, so the removed members are no longer needed.
  */
 export function settledAt(s: PaxosState): number {
   return s.changed === 0 ? 0 : turnOf(s) + windowOf(s);
@@ -34,18 +34,24 @@ function isTurning(s: PaxosState): boolean {
   return s.commit < turnOf(s);
 }
 
-/** A majority of those whose slots may still be open: during a change, of the members before it and behind it. */
+/**
+ * Checks for a majority in every configuration with open slots, which during a change means both the old and the new
+ * one.
+ */
 export function isMajorityNow(s: PaxosState, has: (id: NodeId) => boolean): boolean {
   return isMajority(s.members, has) && (!isTurning(s) || isMajority(s.before, has));
 }
 
-/** Of numbers by node, the highest that such a majority has reached. */
+/** Returns the highest value that such a majority has reached, given the value of each node. */
 export function reachedNow(s: PaxosState, of: (id: NodeId) => number): number {
   const behind = reached(s.members, of);
   return isTurning(s) ? Math.min(behind, reached(s.before, of)) : behind;
 }
 
-/** The highest slot up to which a majority of its members has accepted everything; `of`: how far a node has. */
+/**
+ * Returns the highest slot up to which every slot was accepted by a majority of its configuration, given each node's
+ * progress.
+ */
 export function acceptedTo(s: PaxosState, of: (id: NodeId) => number): number {
   const behind = reached(s.members, of);
   if (!isTurning(s)) return behind;

@@ -1,4 +1,4 @@
-/** What nodes of Multi-Paxos say to each other and write down, in words and in bytes. */
+/** The messages and log records of Multi-Paxos, with their text and binary formats. */
 import { type Form, UINT, list, nullable } from '../../codec/forms.ts';
 import { messagesOf, recordsOf } from '../message-codec.ts';
 import {
@@ -25,27 +25,27 @@ import { printBallot } from './ballot.ts';
 interface OfBallot {
   readonly ballot: number;
 }
-/** Accept nothing below this ballot any more, and tell me what you have accepted behind that slot. */
+/** Phase 1a: asks for a promise and for the values accepted after slot `behind`. */
 export type Prepare = OfBallot & { readonly kind: 'PREPARE'; readonly behind: number };
-/** I will not. `state`: slots behind that one are gone here, and this has taken their place. */
+/** Phase 1b. If some of the requested slots were compacted, `state` holds the snapshot that replaces them. */
 export type Promise = OfBallot & {
   readonly kind: 'PROMISE';
   readonly behind: number;
   readonly entries: readonly LogEntry[];
   readonly state: Snapshot | null;
 };
-/** That is too low: I promised this one. */
+/** Rejects a ballot and reports the higher one that the sender has promised. */
 export type Higher = OfBallot & { readonly kind: 'HIGHER' };
-/** Accept these. A `BEAT` has none. */
+/** Phase 2a. A `BEAT` is a heartbeat and carries no entries. */
 export type Accept = OfBallot &
   Batch & {
     readonly kind: 'ACCEPT' | 'BEAT';
     readonly commit: number;
     readonly round: number;
   };
-/** `ok`: everything up to `index` is accepted in this ballot, or chosen. */
+/** Phase 2b. If `ok` is set, every slot up to `index` is accepted in this ballot or already chosen. */
 export type Accepted = OfBallot & Answer & { readonly kind: 'ACCEPTED' | 'HEARD' };
-/** Which is the highest slot that you have accepted? For reads of one life. */
+/** Requests the highest accepted slot for a quorum read. `life` is the sender's incarnation. */
 export interface Ask {
   readonly kind: 'ASK';
   readonly life: number;
@@ -57,7 +57,7 @@ export interface Top {
   readonly id: number;
   readonly slot: number;
 }
-/** A read waits for that slot, and nobody works on it. */
+/** Asks the leader to fill a slot that a quorum read is waiting for. */
 export interface Fill {
   readonly kind: 'FILL';
   readonly slot: number;
@@ -76,16 +76,16 @@ export type PaxosMessage =
   | Pieced
   | ClientMessage;
 
-/** An entry takes the place of whatever was accepted in its slot; what stands behind it stays. */
+/** An entry record replaces the earlier value of its slot and leaves later slots unchanged. */
 export type PaxosRecord = { readonly kind: 'promised'; readonly ballot: number } | LogRecord;
 
 export function showPaxosMessage(m: PaxosMessage): string {
   if (isClientMessage(m)) return showClientMessage(m);
   switch (m.kind) {
     case 'PREPARE':
-      return `PREPARE ${printBallot(m.ballot)} behind ${m.behind}`;
+      return `PREPARE ${printBallot(m.ballot)} after ${m.behind}`;
     case 'PROMISE':
-      return `PROMISE ${printBallot(m.ballot)} with ${showSlots(m.behind, m.entries)}${m.state === null ? '' : ' and the state before'}`;
+      return `PROMISE ${printBallot(m.ballot)} with ${showSlots(m.behind, m.entries)}${m.state === null ? '' : ' and a snapshot'}`;
     case 'HIGHER':
       return `HIGHER ${printBallot(m.ballot)}`;
     case 'ACCEPT':
@@ -106,12 +106,12 @@ export function showPaxosMessage(m: PaxosMessage): string {
   }
 }
 
-/** `3 set k "a", 4 nothing`. */
+/** Formats consecutive slots, for example `3 set k "a", 4 nothing`. */
 function showSlots(behind: number, entries: readonly LogEntry[]): string {
   return entries.map((entry, i) => `${behind + 1 + i} ${showEntry(entry)}`).join(', ') || 'nothing';
 }
 
-/** Entries of one message. */
+/** The maximum number of entries in one message. */
 const MOST = 1_000_000;
 
 const ENTRIES: Form<readonly LogEntry[]> = list(ENTRY, MOST);

@@ -1,4 +1,4 @@
-/** Multi-Paxos does what its scripts say, and keeps what every protocol has to keep. */
+/** Runs the Multi-Paxos scripts and the protocol conformance suite. */
 import { conforms } from '../protocol.case.ts';
 import { transcripts } from '../script/transcripts.case.ts';
 import { paxos } from './paxos.ts';

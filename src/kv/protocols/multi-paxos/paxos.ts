@@ -1,4 +1,4 @@
-/** Multi-Paxos: slots that a leader fills, and reads that need none. */
+/** Multi-Paxos: a leader orders updates into slots, and quorum reads bypass the leader. */
 import { nodeName } from '../../../base/node-name.ts';
 import type { Protocol } from '../protocol.ts';
 import type { MemberCommand } from '../rsm/changes.ts';
@@ -26,16 +26,21 @@ export const paxos: Protocol<PaxosState, PaxosMessage, PaxosRecord, MemberComman
   ...LOG_PROTOCOL,
   name: 'paxos',
   revision: 1,
-  about: 'slots that a leader fills; reads from a majority need none (TOCS 1998, HotStorage 2019)',
+  about:
+    'a leader orders updates into slots; quorum reads bypass the leader (TOCS 1998, HotStorage 2019)',
   machine: paxosMachine,
   messages: paxosMessages,
   records: paxosRecords,
   timing: PAXOS_TIMING,
   options: {
-    compact: { ...COMPACT, about: 'slots after which the state is written down in their place' },
+    compact: {
+      ...COMPACT,
+      about: 'number of slots after which the log is compacted into a snapshot',
+    },
     window: {
       default: WINDOW,
-      about: 'slots that may be open at a time, and after which a change of members counts',
+      about:
+        'maximum number of slots in flight, and the delay before a membership change takes effect',
     },
   },
   modes: [
@@ -43,7 +48,7 @@ export const paxos: Protocol<PaxosState, PaxosMessage, PaxosRecord, MemberComman
     {
       name: 'quorum',
       promises: ['linearizable'],
-      about: 'reads from a majority, without a leader',
+      about: 'quorum reads that bypass the leader',
     },
     LOCAL,
   ],
@@ -52,14 +57,14 @@ export const paxos: Protocol<PaxosState, PaxosMessage, PaxosRecord, MemberComman
   show: showPaxosMessage,
   notice: ({ type, detail }) =>
     type === 'leads'
-      ? `leads by ballot ${printBallot(detail as number)}`
+      ? `became leader with ballot ${printBallot(detail as number)}`
       : type === 'steps down'
-        ? 'leads no more'
+        ? 'stepped down'
         : undefined,
   tell(event) {
     const { type, detail } = event;
     if (type === 'leads')
-      return { type: 'role', text: `leader by ballot ${printBallot(detail as number)}` };
+      return { type: 'role', text: `leader with ballot ${printBallot(detail as number)}` };
     return type === 'steps down' ? { type: 'role', text: 'acceptor' } : tellOfLog(event);
   },
   script: {
@@ -75,7 +80,7 @@ function showSlot(entry: LogEntry): string {
 
 function roleOf({ role, promised, leader }: PaxosState): string {
   const ballot = printBallot(promised);
-  if (role === 'leader') return `leads by ballot ${ballot}`;
-  if (role === 'candidate') return `wants to lead by ballot ${ballot}`;
+  if (role === 'leader') return `leader with ballot ${ballot}`;
+  if (role === 'candidate') return `candidate with ballot ${ballot}`;
   return `promised ${ballot}${leader === null ? '' : `, follows ${nodeName(leader)}`}`;
 }

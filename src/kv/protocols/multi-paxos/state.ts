@@ -1,4 +1,4 @@
-/** What a node of Multi-Paxos knows, which is replica, acceptor, and at times the leader. */
+/** The state of a Multi-Paxos node, which is a replica, an acceptor and sometimes the leader. */
 import type { NodeId } from '../../../base/operation.ts';
 import { type Random, random } from '../../../base/random.ts';
 import type { Config, Effects } from '../machine.ts';
@@ -9,39 +9,43 @@ import { type Life, type LogState, newLogState } from '../rsm/state.ts';
 import type { PaxosMessage, PaxosRecord } from './messages.ts';
 import type { PaxosTiming } from './timing.ts';
 
-/** Slots are the places of the log; the term of an entry is the ballot in which it was accepted. */
+/** Slots are log indexes, and the term of an entry is the ballot in which it was accepted. */
 export interface PaxosState extends LogState {
   readonly config: Config<PaxosTiming>;
   out: Effects<PaxosMessage, PaxosRecord>;
   readonly chance: Random | null;
 
-  /** Nothing below this ballot is promised to or accepted any more, and the position of the record that says so. */
+  /** The highest promised ballot, and the log position of its record. */
   promised: number;
   promiseLsn: number;
-  /** The highest ballot that it heard of. */
+  /** The highest ballot seen in any message. */
   seen: number;
 
   role: 'acceptor' | 'candidate' | 'leader';
   leader: NodeId | null;
 
-  /** Members of the slots that the latest change does not count for yet. */
+  /** The previous configuration, which governs slots until the latest change takes effect. */
   before: Members;
-  /** The last slot that it has accepted a change of members in. */
+  /** The last slot in which this node accepted a configuration change. */
   changing: number;
 
-  /** Candidate and leader: who promised its ballot, and by slot what they had accepted in the highest one. */
+  /**
+   * For a candidate or leader: the nodes that promised its ballot, and the highest-ballot value reported for each slot.
+   */
   promisedBy: NodeId[];
   found: Map<number, LogEntry>;
-  /** The last slot that others may have filled before it. */
+  /** The last slot that earlier leaders may have filled. */
   begin: number;
 
-  /** Leader: up to here it has proposed; up to here something has to be proposed; and what waits for a slot. */
+  /**
+   * For a leader: the last proposed slot, the slot up to which it must propose, and the entries that wait for a slot.
+   */
   proposed: number;
   fillTo: number;
   waiting: LogEntry[];
   peers: Map<NodeId, Peer>;
 
-  /** Reads from a majority: the highest slot that each node has accepted. */
+  /** The highest accepted slot of each node that has responded to the current quorum read. */
   tops: Map<NodeId, number>;
 }
 
@@ -63,7 +67,7 @@ export function newState(life: Life<PaxosState>): PaxosState {
   };
 }
 
-/** What only candidates and leaders have. */
+/** Returns the initial values of the fields that only candidates and leaders use. */
 export function NO_LEADERSHIP() {
   return {
     promisedBy: [],

@@ -1,13 +1,13 @@
-/** The durations of Multi-Paxos. */
+/** The timing parameters of Multi-Paxos. */
 import type { Duration } from '../protocol.ts';
 
 export const PAXOS_TIMING = {
-  heartbeatUs: { us: 50_000, about: 'between two signs of life of a leader' },
+  heartbeatUs: { us: 50_000, about: 'interval between heartbeats from the leader' },
   electionUs: {
     us: 500_000,
-    about: 'silence of a leader after which others want to lead; by chance up to twice as long',
+    about: 'election timeout; randomized up to twice this value',
   },
-  retransmitUs: { us: 100_000, about: 'until what was not answered is asked again' },
+  retransmitUs: { us: 100_000, about: 'time before an unacknowledged request is retransmitted' },
 } as const satisfies Readonly<Record<string, Duration>>;
 
 export type PaxosTiming = Readonly<Record<keyof typeof PAXOS_TIMING, number>>;

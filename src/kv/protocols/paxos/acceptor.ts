@@ -1,9 +1,8 @@
 /**
- * One acceptor and its open slot. Slots are decided one after another; learning the value of a slot
- * opens the next and forgets everything about older ones.
+ * A Paxos acceptor with one open slot. Slots are decided sequentially; learning a slot's value opens the next slot and
+ * discards the state of older ones.
  *
- * Every change must be durable before an answer reveals it: the caller appends `Acceptor` to its log
- * between the change and the reply.
+ * Every change must be durable before a response reveals it, so the caller must log the `Acceptor` before it replies.
  */
 import { type Ballot, NO_BALLOT, compareBallots } from './ballot.ts';
 
@@ -13,11 +12,11 @@ export interface Accepted<V> {
 }
 
 export interface Acceptor<V> {
-  /** The slot that is open: promises and acceptances are about it. */
+  /** The open slot, to which the promise and the accepted value refer. */
   slot: number;
-  /** Nothing below it is promised to or accepted any more. Never falls within a slot. */
+  /** The highest promised ballot. It never decreases within a slot. */
   promised: Ballot;
-  /** `accepted.ballot ≤ promised`. */
+  /** The accepted proposal, whose ballot is at most `promised`. */
   accepted: Accepted<V> | null;
 }
 
@@ -25,24 +24,21 @@ export function newAcceptor<V>(slot: number): Acceptor<V> {
   return { slot, promised: NO_BALLOT, accepted: null };
 }
 
-/**
- * Phase 1: true if `ballot` is promised from now on. An equal one is a duplicate of the request and
- * gets the same answer.
- */
+/** Phase 1: promises `ballot` unless a higher one was promised. An equal ballot is a duplicate and also succeeds. */
 export function promise<V>(a: Acceptor<V>, ballot: Ballot): boolean {
   if (compareBallots(ballot, a.promised) < 0) return false;
   a.promised = ballot;
   return true;
 }
 
-/** Phase 2: false if a higher ballot was promised; nothing is changed then. */
+/** Phase 2: accepts the value, or returns false and changes nothing if a higher ballot was promised. */
 export function accept<V>(a: Acceptor<V>, ballot: Ballot, value: V): boolean {
   if (!promise(a, ballot)) return false;
   a.accepted = { ballot, value };
   return true;
 }
 
-/** The value of the open slot, or of a later one, was learned: the slot after it is open now. */
+/** Opens `slot` after the value of the preceding slot has been learned. */
 export function openSlot<V>(a: Acceptor<V>, slot: number): void {
   if (slot <= a.slot) return;
   a.slot = slot;

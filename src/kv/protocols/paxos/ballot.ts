@@ -1,8 +1,8 @@
 /**
- * Ballots: the numbers by which proposers outrank each other (Lamport, "Paxos Made Simple", §2.2).
+ * Ballots totally order proposals (Lamport, "Paxos Made Simple", §2.2).
  *
- * The incarnation keeps a proposer that was restarted, and has forgotten its rounds, from using one
- * ballot for two values (M39).
+ * The incarnation prevents a restarted proposer, which has forgotten its rounds, from using one ballot for two values
+ * (bug M39).
  */
 import { UINT, struct } from '../../codec/forms.ts';
 import type { NodeId } from '../../../base/operation.ts';
@@ -13,15 +13,15 @@ export interface Ballot {
   readonly inc: number;
 }
 
-/** Below every ballot that is ever proposed. */
+/** A ballot lower than any that is ever proposed. */
 export const NO_BALLOT: Ballot = { round: 0, id: 0, inc: 0 };
 
-/** Negative, zero or positive: `a` below, equal to or above `b`. */
+/** Returns a negative number if `a` is lower than `b`, zero if they are equal, and a positive number otherwise. */
 export function compareBallots(a: Ballot, b: Ballot): number {
   return a.round - b.round || a.id - b.id || a.inc - b.inc;
 }
 
-/** `3.n2.1`: round, proposer, its incarnation. */
+/** Formats a ballot as its round, proposer and incarnation, for example `3.n2.1`. */
 export function printBallot(b: Ballot): string {
   return `${b.round}.n${b.id + 1}.${b.inc}`;
 }

@@ -1,4 +1,4 @@
-/** Agreement under any interleaving: the smallest machine around acceptor and proposer. */
+/** Tests agreement under random interleavings, using a minimal driver around the acceptor and the proposer. */
 import { describe, expect, test } from 'vitest';
 import { type Random, random } from '../../../base/random.ts';
 import { type Acceptor, accept, newAcceptor, openSlot, promise } from './acceptor.ts';
@@ -8,7 +8,7 @@ import { type Proposal, majority, newProposal, onAccepted, onPromise, silent } f
 const ballot = (round: number, id = 0, inc = 1) => ({ round, id, inc });
 
 describe('acceptor', () => {
-  test('promises upward only, and answers a duplicate alike', () => {
+  test('promises only non-decreasing ballots, and succeeds again for a duplicate', () => {
     const a = newAcceptor<string>(1);
     expect(promise(a, ballot(2))).toBe(true);
     expect(promise(a, ballot(2))).toBe(true);
@@ -19,7 +19,7 @@ describe('acceptor', () => {
     expect(a).toMatchObject({ promised: ballot(2, 1), accepted: { value: 'y' } });
   });
 
-  test('a newer slot forgets the older one, an older one changes nothing', () => {
+  test('resets its state for a newer slot and ignores an older one', () => {
     const a = newAcceptor<string>(1);
     accept(a, ballot(5), 'x');
     openSlot(a, 1);
@@ -30,7 +30,7 @@ describe('acceptor', () => {
 });
 
 describe('ballots', () => {
-  test('by round, then id, then incarnation', () => {
+  test('orders ballots by round, then id, then incarnation', () => {
     const sorted = [ballot(1, 0, 2), ballot(1, 1, 1), ballot(2, 0, 1), ballot(1, 0, 1)].toSorted(
       compareBallots,
     );
@@ -39,7 +39,7 @@ describe('ballots', () => {
 });
 
 describe('proposal', () => {
-  test('takes the value of the highest ballot found, else its own', () => {
+  test('proposes the value of the highest accepted ballot, or else its own', () => {
     const p = newProposal<string>(1, ballot(9));
     const own = (): string => 'own';
     expect(onPromise(p, 0, { ballot: ballot(2), value: 'b' }, 2, own)).toBe('waiting');
@@ -54,7 +54,7 @@ describe('proposal', () => {
   });
 });
 
-test('a proposal without anything to propose is idle, and takes its own value late', () => {
+test('stays idle without a value, and picks its own value only after phase 1', () => {
   const p = newProposal<string>(1, ballot(1));
   expect(onPromise(p, 0, null, 1, () => undefined)).toBe('idle');
   expect(p).toMatchObject({ phase: 'prepare', value: null });
@@ -62,7 +62,7 @@ test('a proposal without anything to propose is idle, and takes its own value la
   expect(p.value).toBe('late');
 });
 
-/** Proposers and acceptors over a bag of messages that loses, repeats and reorders. */
+/** Runs proposers and acceptors over a network that loses, duplicates and reorders messages. */
 function play(r: Random, acceptors: number, quorum: number): Set<string> {
   const nodes: Acceptor<string>[] = Array.from({ length: acceptors }, () => newAcceptor(1));
   const proposals: Proposal<string>[] = [];
@@ -88,7 +88,7 @@ function play(r: Random, acceptors: number, quorum: number): Set<string> {
   return chosen;
 }
 
-test('at most one value is chosen, and often one is', () => {
+test('chooses at most one value, and often chooses one', () => {
   let decided = 0;
   for (let seed = 0; seed < 3000; seed++) {
     const n = 3 + 2 * (seed % 2);
@@ -99,7 +99,7 @@ test('at most one value is chosen, and often one is', () => {
   expect(decided).toBeGreaterThan(1000);
 });
 
-test('the same play with a quorum that is none finds two values: the test can fail', () => {
+test('chooses two values when the quorum is too small, which shows that the test can fail', () => {
   let broken = 0;
   for (let seed = 0; seed < 300; seed++) if (play(random(seed), 4, 2).size > 1) broken++;
   expect(broken).toBeGreaterThan(0);

@@ -1,6 +1,6 @@
 /**
- * One proposal for one slot: phase 1 with a quorum, then phase 2 with the value that phase 1 found,
- * else the proposer's own, which is asked for at that moment: phase 1 may take long.
+ * A proposal for one slot. Phase 2 proposes the value found in phase 1, or else the proposer's own value, which is
+ * requested only then because phase 1 may take a long time.
  */
 import type { NodeId } from '../../../base/operation.ts';
 import type { Accepted } from './acceptor.ts';
@@ -10,13 +10,13 @@ export interface Proposal<V> {
   readonly slot: number;
   readonly ballot: Ballot;
   phase: 'prepare' | 'accept';
-  /** Who promised, and what each had accepted. */
+  /** The acceptors that have promised, each with its accepted proposal. */
   readonly promises: Map<NodeId, Accepted<V> | null>;
-  /** Who accepted; filled in phase 2. */
+  /** The acceptors that have accepted in phase 2. */
   readonly accepts: Set<NodeId>;
-  /** Bound when phase 2 begins. */
+  /** The proposed value, which is fixed when phase 2 begins. */
   value: V | null;
-  /** Phase 1 found it accepted somewhere: it may be chosen already. */
+  /** Whether the value came from a promise, in which case it may already be chosen. */
   found: boolean;
 }
 
@@ -26,8 +26,8 @@ export function newProposal<V>(slot: number, ballot: Ballot): Proposal<V> {
 }
 
 /**
- * Counts a promise. `begun` exactly once: when the quorum is complete and phase 2 begins. `idle`:
- * the quorum is complete, but nobody accepted anything and `own` has nothing to propose.
+ * Counts a promise. Returns `begun` exactly once, when a quorum has promised and phase 2 begins. Returns `idle` if a
+ * quorum has promised but there is no value to propose.
  */
 export function onPromise<V>(
   p: Proposal<V>,
@@ -48,14 +48,14 @@ export function onPromise<V>(
   return 'begun';
 }
 
-/** Counts an acceptance. True exactly once: when the value is chosen. */
+/** Counts an acceptance. Returns true exactly once, when the value is chosen. */
 export function onAccepted<V>(p: Proposal<V>, from: NodeId, quorum: number): boolean {
   if (p.phase !== 'accept' || p.accepts.has(from)) return false;
   p.accepts.add(from);
   return p.accepts.size === quorum;
 }
 
-/** Acceptors that have not answered in the present phase. */
+/** Returns the acceptors that have not responded in the current phase. */
 export function silent<V>(p: Proposal<V>, acceptors: readonly NodeId[]): NodeId[] {
   return acceptors.filter(
     (id) => !(p.phase === 'prepare' ? p.promises.has(id) : p.accepts.has(id)),
@@ -70,7 +70,7 @@ function highestAccepted<V>(found: Iterable<Accepted<V> | null>): Accepted<V> | 
   return highest;
 }
 
-/** Smallest number of `n` acceptors any two of which share a member. */
+/** Returns the smallest quorum size for which any two quorums of `n` acceptors intersect. */
 export function majority(n: number): number {
   return Math.floor(n / 2) + 1;
 }

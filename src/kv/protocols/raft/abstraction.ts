@@ -1,10 +1,10 @@
-/** What the explorer of Raft leaves out, since nothing that follows depends on it. */
+/** The details of Raft's state that the explorer ignores because they cannot affect later behaviour. */
 import type { Abstraction } from '../model/model.ts';
 import type { RaftMessage } from './messages.ts';
 import type { RaftState } from './state.ts';
 
 export const RAFT_ABSTRACTION: Abstraction<RaftState, RaftMessage> = {
-  /** Time stands still there, and positions on a disk count from what it has written. */
+  /** The explorer has no clock, and log positions are irrelevant once everything is durable. */
   forget(s) {
     s.rounds = [];
     for (const peer of s.peers.values()) Object.assign(peer, { heardUs: 0, flying: 0 });
@@ -13,8 +13,8 @@ export const RAFT_ABSTRACTION: Abstraction<RaftState, RaftMessage> = {
   },
 
   /**
-   * Whatever belongs to a term that is over. Whoever leads or stands in an old one could learn so from a refusal;
-   * he does from the votes and entries of the new one too.
+   * Identifies messages from earlier terms. A stale leader or candidate could learn the new term from the rejection,
+   * but it also learns it from the new term's vote requests and entries.
    */
   dead(m, { term, role, incarnation, clients }) {
     if (m.kind === 'READAT') return m.life !== incarnation || clients.batch?.id !== m.id;

@@ -1,4 +1,4 @@
-/** Members that come, go, and take over (RF-18 to RF-21). */
+/** Membership changes and leadership transfer (RF-18 to RF-21). */
 import type { NodeId } from '../../../base/operation.ts';
 import { ChangesOf, granted } from '../rsm/changes.ts';
 import { lastIndex } from '../rsm/log.ts';
@@ -9,7 +9,7 @@ import { follow } from './role.ts';
 import type { RaftState } from './state.ts';
 
 export const CHANGES = new ChangesOf<RaftState>({
-  // RF-20: the members before are certain, and so is what was committed under them.
+  // RF-20: the previous configuration and an entry of the current term must be committed first.
   isSettled: ({ commit, begin, changed, members, config }) =>
     changed <= commit &&
     members.next === null &&
@@ -30,7 +30,7 @@ function change(s: RaftState, members: Members): void {
   propose(s, [{ term: s.term, members }]);
 }
 
-/** It wanted to lead, and does; all that was committed before is certain. */
+/** Completes a LEAD command once this node is the leader and has committed an entry of its term. */
 export function grantLead(s: RaftState): void {
   const { wish: own, role, commit, begin, incarnation: life } = s;
   if (own === null) return;
@@ -38,7 +38,7 @@ export function grantLead(s: RaftState): void {
     granted(s, { life, number: own.number, index: 0 });
 }
 
-/** As leader: a change is committed, or a new leader finds one that is. */
+/** Continues a membership change once the leader knows that its entry is committed. */
 export function settleChange(s: RaftState): void {
   if (s.role !== 'leader' || s.changed > s.commit || s.changed === s.settled) return;
   const { members, config, peers, out, term } = s;
@@ -47,18 +47,21 @@ export function settleChange(s: RaftState): void {
   if (voters !== null) return change(s, { ...members, voters, next: null, epoch: epoch + 1 });
   for (const [id, peer] of peers) {
     if (isMember(members, id)) continue;
-    // The last that it hears: it is out.
+    // A final heartbeat tells the node that its removal is committed.
     beatTo(s, id, peer);
     peers.delete(id);
   }
   if (isVoter(members, config.self)) return;
-  // RF-21: it has removed itself.
+  // RF-21: the leader has removed itself, so it transfers leadership and steps down.
   const [best] = [...peers].toSorted(([, a], [, b]) => b.match - a.match);
   if (best !== undefined) out.send(best[0], { kind: 'NOW', term }, 0);
   follow(s, null);
 }
 
-/** RF-18: no updates and no lease from here on, until that node has everything. */
+/**
+ * RF-18: starts a leadership transfer. The leader gives up its lease and accepts no updates while the target catches
+ * up.
+ */
 function handOver(s: RaftState, to: NodeId): void {
   if (s.handing !== null || to === s.config.self || !isVoter(s.members, to)) return;
   s.handing = { to, untilUs: s.nowUs + s.config.timing.electionUs, told: false };

@@ -1,4 +1,4 @@
-/** What a leader does for clients, of its own and of others (RF-9, RF-14). */
+/** The leader's handling of local and forwarded client requests (RF-9, RF-14). */
 import { ClientsOf, tell } from '../rsm/clients.ts';
 import { takeWrites } from '../rsm/member-log.ts';
 import { reached } from '../rsm/members.ts';
@@ -9,10 +9,12 @@ import type { RaftState } from './state.ts';
 export const CLIENTS = new ClientsOf<RaftState>({
   take: (s, writes, again) => s.handing === null && takeWrites(s, writes, again, s.term, propose),
 
-  /** RF-14: everything that was committed when it was asked, and by a leader that is still one. */
+  /**
+   * RF-14 (ReadIndex): a read must see everything committed before it arrived, and this node must still be the leader.
+   */
   confirm(s, to, question) {
     const { bugs, mode } = s.config;
-    // What others committed before lies below its own first entry, which it may not know to be committed.
+    // Entries committed by earlier leaders precede this term's first entry, which may not be known to be committed yet.
     const index = bugs.has('read-before-first-commit') ? s.commit : Math.max(s.commit, s.begin);
     const isSure = mode === 'lease' && s.nowUs < s.leaseUntilUs;
     if (isSure || bugs.has('read-from-leader')) return tell(s, to, question, index);
@@ -21,7 +23,10 @@ export const CLIENTS = new ClientsOf<RaftState>({
   },
 });
 
-/** A majority answered a round: when that was sent, this node led. */
+/**
+ * Releases the reads whose heartbeat round a majority has acknowledged, and extends the lease from the round's send
+ * time.
+ */
 export function onConfirmed(s: RaftState): void {
   const sentUs = answerConfirmed(s, (of) => reached(s.members, of));
   if (sentUs !== undefined && s.handing === null) s.leaseUntilUs = sentUs + s.config.timing.leaseUs;

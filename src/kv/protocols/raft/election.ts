@@ -1,4 +1,4 @@
-/** Who leads: questions, votes, and what they need (RF-3 to RF-8, RF-18). */
+/** Leader election, including pre-vote (RF-3 to RF-8, RF-18). */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import { beginTerm } from './leading.ts';
 import { type Place, lastIndex, placeAt } from '../rsm/log.ts';
@@ -9,7 +9,7 @@ import type { Now, Vote, Voted } from './messages.ts';
 import { awaitLeader, enterTerm, writeVote } from './role.ts';
 import type { RaftState } from './state.ts';
 
-/** RF-3: nobody leads, as far as this node knows. First it only asks, which changes nothing for anybody. */
+/** RF-3: handles the election timeout. The node starts with a pre-vote, which changes no term. */
 export function onElection(s: RaftState): void {
   const { config, silentUntilUs } = s;
   if (s.role === 'leader') return;
@@ -23,14 +23,14 @@ export function onElection(s: RaftState): void {
   count(s);
 }
 
-/** RF-21: whoever is removed by an entry that is not committed may be the only one who has it, and is still needed. */
+/** RF-21: a node removed by an uncommitted entry may be the only one that has the entry, so it may still campaign. */
 function mayStand(s: RaftState): boolean {
   const { self } = s.config;
   if (s.outSince > s.changed) return false;
   return isVoter(s.members, self) || isVoter(membersAt(s, s.commit), self);
 }
 
-/** RF-6: a new term, and its own vote. */
+/** RF-6: increments the term, votes for itself and requests votes. */
 function stand(s: RaftState, handed: boolean): void {
   const { self } = s.config;
   writeVote(s, s.term + 1, self);
@@ -46,7 +46,7 @@ function ask(s: RaftState, how: Omit<Vote, 'kind' | 'last'>, after?: number): vo
     if (isVoter(s.members, id)) s.out.send(id, message, after);
 }
 
-/** RF-8: the votes of a majority, its own on disk. */
+/** RF-8: wins the election once a majority has voted and this node's own vote is durable. */
 export function count(s: RaftState): void {
   const { role, asking, votes, voteLsn, durableLsn } = s;
   if (role !== 'candidate' || !isMajority(s.members, (id) => votes.includes(id))) return;
@@ -72,14 +72,14 @@ export function onVote(s: RaftState, from: NodeRef, m: Vote): void {
   s.out.send(from.id, { kind: 'VOTED', term: s.term, yes, pre }, after);
 }
 
-/** RF-21: that was committed while it was down, so nobody told it. */
+/** RF-21: detects a node whose removal was committed while it was down, so that it never learned of it. */
 function isRemoved({ changed, commit, members }: RaftState, id: NodeId): boolean {
   return changed <= commit && !isMember(members, id);
 }
 
 /**
- * RF-4: while a leader is heard nobody deposes it, whatever his term. A leader hears itself: it steps down when a
- * majority is silent.
+ * RF-4: ignores vote requests of any term while the current leader is alive. A leader also ignores them, because it
+ * steps down by itself when it loses its majority.
  */
 function keepsLeader(s: RaftState, { handed }: Vote): boolean {
   const { config, nowUs, silentUntilUs, role, leader, heardUs } = s;
@@ -88,7 +88,7 @@ function keepsLeader(s: RaftState, { handed }: Vote): boolean {
   return role === 'leader' || (leader !== null && nowUs - heardUs < config.timing.electionUs);
 }
 
-/** RF-7: who lacks what may be committed cannot lead. */
+/** RF-7, the election restriction: the candidate's log must be at least as up to date as ours. */
 function isAsGood(s: RaftState, last: Place): boolean {
   const own = placeAt(s, lastIndex(s));
   if (s.config.bugs.has('short-log-wins')) return last.index >= own.index;
@@ -104,7 +104,7 @@ export function onVoted(s: RaftState, from: NodeRef, m: Voted): void {
   count(s);
 }
 
-/** RF-18: the leader wants this node in its place. */
+/** RF-18: handles TimeoutNow, with which the leader transfers leadership to this node. */
 export function onNow(s: RaftState, { term }: Now): void {
   if (term === s.term && s.role !== 'leader' && mayStand(s)) stand(s, true);
 }

@@ -1,4 +1,4 @@
-/** What a node does with what a leader says (RF-1, RF-2, RF-10, RF-11, RF-13). */
+/** The follower's handling of messages from the leader (RF-1, RF-2, RF-10, RF-11, RF-13). */
 import type { NodeRef } from '../../../base/operation.ts';
 import { lastIndex, positionOf } from '../rsm/log.ts';
 import { cut, takeEntries } from '../rsm/member-log.ts';
@@ -9,7 +9,7 @@ import type { Append } from './messages.ts';
 import { awaitLeader, enterTerm, follow } from './role.ts';
 import type { RaftState } from './state.ts';
 
-/** False: its term is over. */
+/** Acknowledges the sender as leader. Returns false if its term is stale. */
 function hearLeader(s: RaftState, id: number, term: number): boolean {
   if (term > s.term) enterTerm(s, term);
   if (term < s.term) return false;
@@ -25,10 +25,10 @@ export function onAppend(s: RaftState, from: NodeRef, m: Append): void {
   const say = (ok: boolean, index: number, after: number): void =>
     s.out.send(from.id, { kind, term: s.term, ok, index, round }, after);
   if (!hearLeader(s, from.id, term)) return say(false, 0, s.voteLsn);
-  // RF-11
+  // RF-11: the log consistency check.
   const differs = whereItDiffers(s, before);
   if (differs !== undefined) return say(false, differs, s.voteLsn);
-  // Only up to here does the message say anything: what stands behind may have come with a later one.
+  // The message vouches for the log only up to `last`. Later entries may have come from a newer message.
   const last = takeEntries(s, { before, entries });
   const { bugs } = s.config;
   if (bugs.has('truncate-always') && lastIndex(s) > last) cut(s, Math.max(last, s.commit) + 1);

@@ -1,4 +1,4 @@
-/** What a leader does: entries to all, and what a majority has is committed (RF-8, RF-9, RF-12, RF-16). */
+/** The leader role: replicating entries and committing those that a majority stores (RF-8, RF-9, RF-12, RF-16). */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import { type LogEntry, isAwaited, lastIndex, termAt } from '../rsm/log.ts';
 import {
@@ -19,7 +19,7 @@ import type { Append, Appended } from './messages.ts';
 import { ELECTION, HEARTBEAT, enterTerm, follow } from './role.ts';
 import type { RaftState } from './state.ts';
 
-/** RF-8: its first entry, once committed, shows what else is. */
+/** RF-8: a new leader appends a no-op. Committing it also commits the entries of earlier terms. */
 export function beginTerm(s: RaftState): void {
   const { config, out, term, nowUs } = s;
   const begin = lastIndex(s) + 1;
@@ -38,14 +38,16 @@ export function beginTerm(s: RaftState): void {
   if (!config.bugs.has('commit-old-term')) propose(s, [{ term }]);
 }
 
-/** RF-9: into the own log and to all, at the same time. */
+/** RF-9: appends entries to the local log and sends them to all followers in parallel. */
 export function propose(s: RaftState, entries: readonly LogEntry[]): void {
   for (const entry of entries) keep(s, lastIndex(s) + 1, entry);
   let before: Append | undefined;
   for (const [id, peer] of s.peers) before = replicate(s, id, peer, before);
 }
 
-/** What a member lacks. Returns the last message, for the next member. */
+/**
+ * Sends a follower the entries that it lacks. Returns the last message so that it can be reused for the next follower.
+ */
 function replicate(s: RaftState, id: NodeId, peer: Peer, before?: Append): Append | undefined {
   const { term, commit, round } = s;
   const make = (batch: Batch): Append => ({ kind: 'APPEND', term, ...batch, commit, round });
@@ -53,7 +55,7 @@ function replicate(s: RaftState, id: NodeId, peer: Peer, before?: Append): Appen
   return sendLacking(s, id, peer, all, before);
 }
 
-/** Without entries: that it leads, how far all may carry out, and a question whose answer confirms that. */
+/** Sends a heartbeat, which carries the commit index and whose response confirms leadership. */
 export function beatTo(s: RaftState, id: NodeId, peer: Peer, last?: Append): Append {
   const { term, commit, round } = s;
   const before = beforeNext(s, peer);
@@ -65,7 +67,7 @@ export function beatTo(s: RaftState, id: NodeId, peer: Peer, last?: Append): App
   return message;
 }
 
-/** A new round to all. Returns its number. */
+/** Starts a new heartbeat round and returns its number. */
 export function beat(s: RaftState): number {
   s.round++;
   s.rounds.push([s.round, s.nowUs]);
@@ -76,7 +78,7 @@ export function beat(s: RaftState): number {
 
 export function onHeartbeat(s: RaftState): void {
   if (s.role !== 'leader') return;
-  // RF-16: others may lead already, and it would never hear of it.
+  // RF-16: without contact with a majority, the leader steps down, because it would never learn of a successor.
   if (!isMajority(s.members, (id) => isHeard(s, id))) return follow(s, null);
   if (s.handing !== null && s.nowUs >= s.handing.untilUs) s.handing = null;
   beat(s);
@@ -84,7 +86,7 @@ export function onHeartbeat(s: RaftState): void {
   s.out.setTimer(HEARTBEAT, s.config.timing.heartbeatUs);
 }
 
-/** Undefined: it is no answer to this leader. */
+/** Records a response from a follower. Returns undefined if it is not addressed to this leader's term. */
 function heard(s: RaftState, id: NodeId, term: number): Peer | undefined {
   if (term > s.term) enterTerm(s, term);
   const peer = term === s.term && s.role === 'leader' ? s.peers.get(id) : undefined;
@@ -92,7 +94,7 @@ function heard(s: RaftState, id: NodeId, term: number): Peer | undefined {
   return peer;
 }
 
-/** A member answers: what it has, or where it differs. */
+/** Handles an AppendEntries response, which reports either the match index or a conflict. */
 export function onAppended(s: RaftState, { id }: NodeRef, m: Appended): void {
   const peer = heard(s, id, m.term);
   if (peer === undefined) return;
@@ -101,14 +103,14 @@ export function onAppended(s: RaftState, { id }: NodeRef, m: Appended): void {
   if (s.peers.get(id) === peer) replicate(s, id, peer);
 }
 
-/** A member has a part of the state. */
+/** Handles a follower's acknowledgement of a snapshot chunk. */
 export function onPiecedBy(s: RaftState, { id }: NodeRef, m: Pieced): void {
   const peer = heard(s, id, m.term);
-  // Where the state is not all there yet, that is the next piece.
+  // If the snapshot is incomplete, this sends the next chunk.
   if (peer !== undefined && onPieced(peer, m) !== 'old') replicate(s, id, peer);
 }
 
-/** RF-12: what a majority has on disk, if that ends with an entry of this term. */
+/** RF-12: commits the highest index that is durable on a majority, provided that its entry is from the current term. */
 export function advance(s: RaftState): void {
   if (s.role !== 'leader') return;
   const { self, bugs } = s.config;
@@ -118,7 +120,7 @@ export function advance(s: RaftState): void {
   if (index <= s.commit || (termAt(s, index) !== s.term && !bugs.has('commit-old-term'))) return;
   const after = s.commit;
   commitTo(s, index);
-  // Whoever was asked waits for it; the others hear of it with what comes next.
+  // Notify followers whose clients wait for these entries. The others learn of them from the next message.
   for (const [id, peer] of s.peers)
     if (peer.next > lastIndex(s) && isAwaited(s, after, id)) beatTo(s, id, peer);
 }

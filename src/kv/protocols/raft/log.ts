@@ -1,4 +1,4 @@
-/** What of the log of Raft is carried out, and what may be forgotten (RF-13, RF-17). */
+/** Applies and compacts the Raft log (RF-13, RF-17). */
 import { Reader, Writer } from '../../../base/bytes.ts';
 import { readWhole } from '../../codec/compound.ts';
 import { keep } from '../../../base/memory.ts';
@@ -10,7 +10,7 @@ import { readStore, writeStore } from '../rsm/store.ts';
 import type { RaftRecord } from './messages.ts';
 import type { RaftState } from './state.ts';
 
-/** RF-13: everything up to there is committed. */
+/** RF-13: commits and applies all entries up to `index`. */
 export function commitTo(s: RaftState, index: number): void {
   if (index <= s.commit) return;
   carryOutTo(s, index, s.term);
@@ -22,7 +22,7 @@ function writeAll(s: RaftState): void {
   writeDown<RaftRecord>(s, snapshotOf(s), { kind: 'vote', term, vote });
 }
 
-/** Who the members are, and the state as it is now. */
+/** Builds a snapshot of the committed configuration and the current state. */
 export function snapshotOf(s: RaftState): Snapshot {
   const w = new Writer();
   MEMBERS.write(w, membersAt(s, s.commit));
@@ -30,7 +30,7 @@ export function snapshotOf(s: RaftState): Snapshot {
   return { place: placeAt(s, s.commit), bytes: keep(w.view()) };
 }
 
-/** Undefined: these bytes are no state. */
+/** Decodes a snapshot. Returns undefined if the bytes are invalid. */
 export function stateOf(bytes: Uint8Array): State | undefined {
   return readWhole(new Reader(bytes), (r) => {
     const baseMembers = MEMBERS.read(r);
@@ -38,7 +38,7 @@ export function stateOf(bytes: Uint8Array): State | undefined {
   });
 }
 
-/** The state of others takes the place of the own one. False: these bytes are none. */
+/** Replaces the local state with a snapshot. Returns false if the bytes are invalid. */
 export function install(s: RaftState, place: Place, bytes: Uint8Array): boolean {
   const state = stateOf(bytes);
   if (state === undefined) return false;

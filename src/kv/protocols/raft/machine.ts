@@ -1,6 +1,6 @@
 /**
- * Raft (Ongaro and Ousterhout 2014; Ongaro's dissertation for reads, members and leases): a leader orders all
- * updates, and what a majority has on disk is done. The rules (RF-1 …) are those of docs/internals/raft.md.
+ * Raft (Ongaro and Ousterhout 2014; reads, membership changes and leases follow Ongaro's dissertation). A leader orders
+ * all updates, which commit once they are durable on a majority. The rule numbers (RF-1 …) refer to docs/internals/raft.md.
  */
 import { lastIndex, recallState, termAt } from '../rsm/log.ts';
 import { logMachine } from '../rsm/machine.ts';

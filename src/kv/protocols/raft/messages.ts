@@ -1,4 +1,4 @@
-/** What members of Raft say to each other and write down, in words and in bytes. */
+/** The messages and log records of Raft, with their text and binary formats. */
 import { readMaybe, writeMaybe } from '../../codec/compound.ts';
 import { BOOL, type Form, UINT, list } from '../../codec/forms.ts';
 import type { NodeId } from '../../../base/operation.ts';
@@ -28,7 +28,7 @@ interface OfTerm {
   readonly term: number;
 }
 
-/** May I lead this term? `pre`: would I be elected? `handed`: the leader wants it so. */
+/** RequestVote. `pre` marks a pre-vote, and `handed` marks an election caused by a leadership transfer. */
 export type Vote = OfTerm & {
   readonly kind: 'VOTE';
   readonly last: Place;
@@ -40,7 +40,7 @@ export type Voted = OfTerm & {
   readonly yes: boolean;
   readonly pre: boolean;
 };
-/** A `BEAT` has no entries. */
+/** AppendEntries. A `BEAT` is a heartbeat and carries no entries. */
 export type Append = OfTerm &
   Batch & {
     readonly kind: 'APPEND' | 'BEAT';
@@ -48,17 +48,17 @@ export type Append = OfTerm &
     readonly round: number;
   };
 export type Appended = OfTerm & Answer & { readonly kind: 'APPENDED' | 'HEARD' };
-/** Stand for election at once. */
+/** TimeoutNow, which tells the receiver to start an election immediately. */
 export type Now = OfTerm & { readonly kind: 'NOW' };
 
 export type RaftMessage = Vote | Voted | Append | Appended | Piece | Pieced | ClientMessage | Now;
 
 export type RaftRecord =
   | { readonly kind: 'vote'; readonly term: number; readonly vote: NodeId | null }
-  /** What stood at an index, and behind it, under another term is gone. */
+  /** An entry record truncates a conflicting entry at its index and all later entries. */
   | LogRecord;
 
-/** What an entry is called that holds nothing: it begins a term. */
+/** The display name of the no-op entry that begins a term. */
 export const EMPTY = 'begin';
 
 export function showRaftMessage(m: RaftMessage): string {
@@ -83,7 +83,7 @@ export function showRaftMessage(m: RaftMessage): string {
   }
 }
 
-/** Entries of one message. */
+/** The maximum number of entries in one message. */
 const MOST = 100_000;
 
 const ENTRY: Form<LogEntry> = {
@@ -141,7 +141,7 @@ export const raftMessages = messagesOf<RaftMessage>({
   ...WISH_FORMS,
 });
 
-/** 0: nobody. */
+/** Encodes a vote as the node id + 1, or as 0 for no vote. */
 const CHOICE: Form<NodeId | null> = {
   write: (w, id) => w.uint(id === null ? 0 : id + 1),
   read(r) {

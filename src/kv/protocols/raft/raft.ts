@@ -1,4 +1,4 @@
-/** Raft: a leader orders all updates; any node takes requests. */
+/** Raft: a leader orders all updates, and any node accepts requests. */
 import { nodeName } from '../../../base/node-name.ts';
 import type { Protocol } from '../protocol.ts';
 import { type MemberCommand, MEMBER_HELP, memberCommand } from '../rsm/changes.ts';
@@ -33,7 +33,7 @@ export const raft: Protocol<RaftState, RaftMessage, RaftRecord, MemberCommand, L
   ...LOG_PROTOCOL,
   name: 'raft',
   revision: 1,
-  about: 'a leader orders all updates, a majority has them on disk (USENIX ATC 2014)',
+  about: 'a leader orders all updates and replicates them to a majority of disks (USENIX ATC 2014)',
   machine: raftMachine,
   messages: raftMessages,
   records: raftRecords,
@@ -41,7 +41,8 @@ export const raft: Protocol<RaftState, RaftMessage, RaftRecord, MemberCommand, L
   options: {
     prevote: {
       default: true,
-      about: 'ask before standing for election, and let nobody depose a leader that is heard',
+      about:
+        'run a pre-vote before each election, and ignore vote requests while the leader is alive',
     },
     compact: COMPACT,
   },
@@ -50,14 +51,15 @@ export const raft: Protocol<RaftState, RaftMessage, RaftRecord, MemberCommand, L
     {
       name: 'lease',
       promises: ['linearizable'],
-      about: 'the leader answers for reads alone while its lease lasts; rests on clocks',
+      about:
+        'the leader serves reads without a quorum while its lease lasts; requires bounded clock drift',
     },
     LOCAL,
   ],
   survives: { data: 'disk', clocks: 'leases' },
   admin: (words) =>
     words.length === 1 && words[0]?.toLowerCase() === 'lead' ? { f: 'lead' } : memberCommand(words),
-  adminHelp: [...MEMBER_HELP, 'HERMES LEAD         take over from the leader'],
+  adminHelp: [...MEMBER_HELP, 'HERMES LEAD         transfer leadership to this replica'],
   bugs: RAFT_BUGS,
   show: showRaftMessage,
   ...newsOfLeaders('term', 'follower'),
@@ -71,16 +73,16 @@ export const raft: Protocol<RaftState, RaftMessage, RaftRecord, MemberCommand, L
     ...LOG_QUIET,
   },
   abstraction: RAFT_ABSTRACTION,
-  // Questions before elections leave fewer ways to go wrong, and make more states.
+  // Pre-vote is disabled because it removes interesting behaviours and adds states.
   models: { of: (bounds) => ledFromStart(raft, bounds, ELECTION, { prevote: false }) },
 };
 
 function roleOf({ role, term, leader }: RaftState): string {
-  if (role === 'leader') return `leads term ${term}`;
-  if (role === 'candidate') return `stands in term ${term}`;
-  return `follows ${leader === null ? 'nobody' : nodeName(leader)} in term ${term}`;
+  if (role === 'leader') return `leader in term ${term}`;
+  if (role === 'candidate') return `candidate in term ${term}`;
+  return `follows ${leader === null ? 'no leader' : nodeName(leader)} in term ${term}`;
 }
 
 function forgotten({ base }: RaftState): [string, string] {
-  return [`log to ${base.index}`, 'is gone, the state is kept'];
+  return [`log to ${base.index}`, 'compacted into a snapshot'];
 }

@@ -1,4 +1,4 @@
-/** Following somebody, or nobody: what a node is while it does not lead (RF-1, RF-2). */
+/** Term changes and the transition to the follower role (RF-1, RF-2). */
 import type { NodeId } from '../../../base/operation.ts';
 import { patience } from '../rsm/replication.ts';
 import type { RaftState } from './state.ts';
@@ -6,24 +6,24 @@ import type { RaftState } from './state.ts';
 export const ELECTION = 'election';
 export const HEARTBEAT = 'heartbeat';
 
-/** RF-3: the time begins anew after which it asks for votes. */
+/** RF-3: restarts the election timeout. */
 export function awaitLeader(s: RaftState): void {
   s.out.setTimer(ELECTION, patience(s, s.term === 0));
 }
 
-/** RF-1: a later term has begun somewhere. */
+/** RF-1: adopts a higher term and becomes a follower. */
 export function enterTerm(s: RaftState, term: number): void {
   writeVote(s, term, null);
   follow(s, null);
 }
 
-/** Term and vote are one record: written apart, a crash between them forgets the vote. */
+/** Persists the term and the vote in one record, because a crash between two records could lose the vote. */
 export function writeVote(s: RaftState, term: number, vote: NodeId | null): void {
   Object.assign(s, { term, vote });
   if (!s.config.bugs.has('vote-in-memory')) s.voteLsn = s.out.append({ kind: 'vote', term, vote });
 }
 
-/** Whatever it led is over. */
+/** Becomes a follower, discarding any leader state. */
 export function follow(s: RaftState, leader: NodeId | null): void {
   if (s.role === 'leader') {
     s.out.cancelTimer(HEARTBEAT);

@@ -1,4 +1,4 @@
-/** What a member of Raft knows: its log, its part in the present term, and whom it owes an answer. */
+/** The state of a Raft node: its log, its role in the current term and its pending requests. */
 import type { NodeId } from '../../../base/operation.ts';
 import { type Random, random } from '../../../base/random.ts';
 import type { Config, Effects } from '../machine.ts';
@@ -12,28 +12,30 @@ export interface RaftState extends MemberLog, LogState {
   readonly config: Config<RaftTiming>;
   out: Effects<RaftMessage, RaftRecord>;
   readonly chance: Random | null;
-  /** Until then it takes no part in elections: it has forgotten whom it heard, µs. */
+  /**
+   * The time in µs before which a restarted node takes no part in elections, because a leader's lease may depend on it.
+   */
   readonly silentUntilUs: number;
 
   term: number;
   vote: NodeId | null;
-  /** Position of the record that holds both. */
+  /** The log position of the record that holds the term and the vote. */
   voteLsn: number;
   role: 'follower' | 'candidate' | 'leader';
-  /** A candidate that only asks whether it would be elected. */
+  /** Whether the candidate is in the pre-vote phase. */
   asking: boolean;
   votes: NodeId[];
   leader: NodeId | null;
-  /** When that was last heard, µs. */
+  /** The time of the last message from the leader, in µs. */
   heardUs: number;
 
-  /** As leader: its first entry of the term, what it knows of others, and what it asked them. */
+  /** For a leader, the index of the first entry of its term. */
   begin: number;
   peers: Map<NodeId, Peer>;
   leaseUntilUs: number;
-  /** Who shall lead instead, and until when that is tried, µs. */
+  /** The leadership transfer in progress: its target and its deadline in µs. */
   handing: { readonly to: NodeId; readonly untilUs: number; told: boolean } | null;
-  /** The change of members that it has seen through. */
+  /** The index of the last configuration change that this leader has finished processing. */
   settled: number;
 }
 
@@ -41,7 +43,7 @@ export function newState(life: Life<RaftState>): RaftState {
   const { config, incarnation, nowUs } = life;
   const { seed, self, mode, bugs, timing } = config;
   const state = newLogState<RaftState>(life);
-  // A lease rests on those that heard the leader, and this node has forgotten whom it heard.
+  // A lease depends on the followers that acknowledged the leader, and a restarted node no longer knows whether it did.
   const forgot = mode === 'lease' && incarnation !== 1 && !bugs.has('lease-after-restart');
   return {
     ...state,

@@ -1,18 +1,18 @@
-/** The durations of Raft. */
+/** The timing parameters of Raft. */
 import type { Duration } from '../protocol.ts';
 
 export const RAFT_TIMING = {
-  heartbeatUs: { us: 50_000, about: 'between two signs of life of a leader' },
+  heartbeatUs: { us: 50_000, about: 'interval between heartbeats from the leader' },
   electionUs: {
     us: 500_000,
-    about:
-      'silence of a leader after which others stand for election; by chance up to twice as long',
+    about: 'election timeout; randomized up to twice this value',
   },
   leaseUs: {
     us: 400_000,
-    about: 'how long a leader that a majority answered may answer reads alone (mode lease)',
+    about:
+      'time after a majority acknowledgement during which the leader serves reads locally (lease mode)',
   },
-  retransmitUs: { us: 100_000, about: 'until the leader is asked again' },
+  retransmitUs: { us: 100_000, about: 'time before a request to the leader is retransmitted' },
 } as const satisfies Readonly<Record<string, Duration>>;
 
 export type RaftTiming = Readonly<Record<keyof typeof RAFT_TIMING, number>>;

@@ -1,6 +1,6 @@
 /**
- * Members that come, go, and take over. A node asks for itself, again and again, until it is so; the leader takes one
- * step at a time.
+ * Membership changes and leadership transfer. The affected node repeats its request until it has taken effect, and the
+ * leader makes one change at a time.
  */
 import { nodeId } from '../../../base/node-name.ts';
 import type { NodeId, NodeRef, Result } from '../../../base/operation.ts';
@@ -20,12 +20,12 @@ import {
 } from './members.ts';
 import { type Peer, isHeard } from './replication.ts';
 
-/** What a node may want to be: a member, none, the leader; or who all voters shall be. */
+/** A request for this node to join, leave or lead, or to replace the set of voters. */
 export type MemberCommand =
   | { readonly f: 'join' | 'leave' | 'lead' }
   | { readonly f: 'members'; readonly ids: readonly NodeId[] };
 
-/** What this node was told to become, with the number of the request. */
+/** This node's pending membership command, with its request id and sequence number. */
 export interface OwnWish {
   readonly id: number;
   readonly number: number;
@@ -34,47 +34,47 @@ export interface OwnWish {
 
 export interface Changing extends Logged {
   readonly config: Config<{ readonly retransmitUs: number; readonly electionUs: number }>;
-  /** It lost its disk, and with it what it promised and said that it holds. */
+  /** Whether the node has lost its disk, and with it its votes and acknowledged entries. */
   readonly lost: boolean;
-  /** The latest ones, and the entry that names them. */
+  /** The latest configuration, and the index of its entry. */
   members: Members;
   changed: number;
   readonly peers: ReadonlyMap<NodeId, Peer>;
-  /** Since when it leads, µs; absent: all members are among `peers` from then on. */
+  /** The time in µs at which the node became leader. It may be omitted if `peers` always includes every member. */
   readonly sinceUs?: number;
-  /** In this life it has been as far as its leader said: before that it may be a member no more, and not know it. */
+  /** Whether this incarnation has caught up with a leader. Until then, it may have been removed without knowing it. */
   current: boolean;
   wish: OwnWish | null;
-  /** It was told that it is no member any more since this change. */
+  /** The index of the change that removed this node, as reported by the leader. */
   outSince: number;
 }
 
-/** What the protocol does with them where the node itself leads. */
+/** The protocol-specific part of membership changes, which runs on the leader. */
 export interface ChangeRules<S> {
-  /** The last change is over and certain, and so is what was committed under it. */
+  /** Reports whether the previous change is committed and complete, so that another may start. */
   isSettled(s: S): boolean;
-  /** These nodes get entries from now on, and no vote yet. */
+  /** Starts replicating to these nodes as non-voting learners. */
   teach(s: S, ids: readonly NodeId[]): void;
   change(s: S, members: Members): void;
-  /** Absent: nobody takes over on request. */
+  /** Transfers leadership. It is absent if the protocol does not support that. */
   handOver?(s: S, to: NodeId): void;
 }
 
-/** Times an election may take after which a voter that says nothing makes room for a newcomer. */
+/** An unresponsive voter is replaced by a joining node after this many election timeouts. */
 const GIVEN_UP = 10;
 
-/** Entries that a newcomer may still lack when it gets its vote. */
+/** The maximum number of entries by which a learner may lag when it becomes a voter. */
 const NEAR = 100;
 
 const OVERTAKEN = failure('UNKNOWN', 'another command took its place');
 
 export const MEMBER_HELP = [
-  'HERMES JOIN         become a member; answers when it is one',
-  'HERMES LEAVE        be a member no more; answers when the others go on without it',
-  'HERMES MEMBERS n1 … exactly these shall be the members',
+  'HERMES JOIN         join the cluster; returns when this replica is a member',
+  'HERMES LEAVE        leave the cluster; returns when the removal is committed',
+  'HERMES MEMBERS n1 … replace the membership with exactly these nodes',
 ] as const;
 
-/** The words behind `HERMES`; undefined: they are none of these. */
+/** Parses the arguments of a `HERMES` membership command. Returns undefined for any other command. */
 export function memberCommand([word, ...names]: readonly string[]): MemberCommand | undefined {
   const f = word?.toLowerCase();
   const ids = names.map(nodeId);
@@ -91,13 +91,13 @@ export class ChangesOf<S extends Changing> {
   }
 
   wish(s: S, id: number, command: MemberCommand): void {
-    // Somebody who gave up waiting may have asked for the opposite.
+    // The earlier command may have asked for the opposite, from a client that has since given up.
     if (s.wish !== null) s.out.reply(s.wish.id, OVERTAKEN, 0);
     s.wish = { id, number: ++s.clients.made, command };
     this.ask(s);
   }
 
-  /** To all that it knows of, who tell whoever leads: that may be somebody who came later. */
+  /** Sends the request to all known nodes, which forward it, because the leader may be a node that joined later. */
   ask(s: S): void {
     if (s.wish === null) return;
     const { number, command } = s.wish;
@@ -117,7 +117,7 @@ export class ChangesOf<S extends Changing> {
     else if (from === m.who && leader !== null && leader !== from) out.send(leader, m, 0);
   }
 
-  /** As leader. What cannot be done yet is asked for again. */
+  /** Handles a request on the leader. A request that cannot be served yet is ignored, and its sender repeats it. */
   #hear(s: S, m: Wish): void {
     const { who, life, number } = m;
     if (m.f === 'lead') return this.#rules.handOver?.(s, who);
@@ -130,22 +130,22 @@ export class ChangesOf<S extends Changing> {
     const lacks = (one: NodeId): boolean => (s.peers.get(one)?.match ?? 0) + NEAR < s.commit;
     if (wanted.length === 0 || come.some(lacks)) return;
     const members = changeTo(s.members, wanted, m.f === 'leave' ? [who] : []);
-    // Else it might wait for a majority of the new ones for ever, and could not take it back.
+    // Without a live majority of the new configuration, the change could neither commit nor be undone.
     if (!isMajority(members, (one) => isHeard(s, one))) return;
     const wishes = [...members.wishes.filter((one) => one.who !== who), { who, life, number }];
     this.#rules.change(s, { ...members, wishes, epoch: members.epoch + 1 });
   }
 }
 
-/** Wishes are numbered from 1. */
+/** The number of an unsolicited notification. Requests are numbered from 1. */
 const UNASKED = 0;
 
-/** Tells a node that it is no member any more, though it did not ask for that. */
+/** Notifies a node that it was removed without having asked to leave. */
 export function tellRemoved(s: Changing, { id, inc: life }: NodeRef): void {
   s.out.send(id, { kind: 'GRANTED', life, number: UNASKED, index: s.changed }, 0);
 }
 
-/** The leader says that a wish has come true. */
+/** Handles the leader's notification that a membership request has taken effect. */
 export function granted(s: Changing, m: Omit<Granted, 'kind'>): void {
   const { wish: own, incarnation } = s;
   if (m.number === UNASKED && m.life === incarnation) s.outSince = Math.max(s.outSince, m.index);
@@ -155,12 +155,12 @@ export function granted(s: Changing, m: Omit<Granted, 'kind'>): void {
   s.wish = null;
 }
 
-/** It is no member, and knows it. `members`: those that count at this node now. */
+/** Reports whether the node knows that it is not a member. `members` is its current configuration. */
 function isOut(s: Changing, members: Members): boolean {
   return s.outSince > s.changed || !isMember(members, s.config.self);
 }
 
-/** What a node is to its clients, and to whoever waits for it to come or go. */
+/** Returns the node's serving state for status reports. */
 export function standingOf(s: Changing, members: Members): MachineStatus['state'] {
   if (s.lost) return 'lost';
   if (isOut(s, members)) return s.changed === 0 && s.outSince === 0 ? 'not-member' : 'left';
@@ -170,7 +170,7 @@ export function standingOf(s: Changing, members: Members): MachineStatus['state'
   return isCurrent && isVoter(members, self) ? 'serving' : 'joining';
 }
 
-/** Why it serves nobody; undefined: it does. */
+/** Returns the error with which the node rejects requests, or undefined if it accepts them. */
 export function refusalOf(s: Changing, members: Members): Result | undefined {
   if (s.lost) return failure('LOST', 'this replica lost its disk');
   return isOut(s, members) ? failure('NOTMEMBER', 'this replica is no member') : undefined;
@@ -192,7 +192,7 @@ function isTrue(members: Members, { f, who, ids }: Wish): boolean {
   return f === 'join' ? members.voters.includes(who) : !isMember(members, who);
 }
 
-/** Whoever has said nothing for long makes room for a newcomer. */
+/** Returns the requested set of voters. A joining node replaces voters that have long been unresponsive. */
 function wantedVoters(s: Changing, { f, who, ids }: Wish): readonly NodeId[] {
   if (f === 'members') return ids;
   const others = s.members.voters.filter((one) => one !== who);

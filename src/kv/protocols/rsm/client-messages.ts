@@ -1,4 +1,4 @@
-/** What nodes say to their leader for their clients, in words and in bytes. */
+/** The messages with which nodes forward client requests to the leader, with their text and binary formats. */
 import { BOOL, type Form, UINT, list, oneOf } from '../../codec/forms.ts';
 import { nodeName } from '../../../base/node-name.ts';
 import type { Command, NodeId } from '../../../base/operation.ts';
@@ -6,13 +6,13 @@ import { showValue } from '../script/operation-words.ts';
 import { type WishNumber, IDS } from './members.ts';
 import { type Write, WRITE } from './store.ts';
 
-/** Updates that clients asked this node for; `again`: the leader may have them. */
+/** Forwards clients' updates. `again` marks a retransmission, which the leader may already have. */
 export interface Forward {
   readonly kind: 'FORWARD';
   readonly again: boolean;
   readonly writes: readonly Write[];
 }
-/** Up to where must I be to answer these reads? They are those of one life. */
+/** Requests the read index for a batch of reads. `life` is the sender's incarnation. */
 export interface Read {
   readonly kind: 'READ';
   readonly life: number;
@@ -24,15 +24,14 @@ export interface ReadAt {
   readonly id: number;
   readonly index: number;
 }
-/** What a node wants to be, or who all members shall be (`ids`). */
+/** Asks the leader for a membership change or a leadership transfer. `ids` is the new set of voters for `members`. */
 export type Wish = WishNumber & {
   readonly kind: 'WISH';
   readonly f: 'join' | 'leave' | 'lead' | 'members';
   readonly ids: readonly NodeId[];
 };
 /**
- * That wish has come true, by the change of members at `index`. Number 0: the node is no member any more since then,
- * though it did not ask for that.
+ * Reports that a request took effect with the configuration entry at `index`. Number 0 reports an unsolicited removal.
  */
 export interface Granted {
   readonly kind: 'GRANTED';
@@ -42,7 +41,7 @@ export interface Granted {
 }
 export type ClientMessage = Forward | Read | ReadAt | Wish | Granted;
 
-/** Updates in one message. */
+/** The maximum number of updates in one message. */
 const MOST = 100_000;
 
 const READ: Form<Read> = {
@@ -62,7 +61,7 @@ const READAT: Form<ReadAt> = {
   read: (r) => ({ kind: 'READAT', life: r.uint(), id: r.uint(), index: r.uint() }),
 };
 
-/** Their binary forms, in two parts: in one protocol another message stands between them. */
+/** The codecs are split into two groups because one protocol numbers another message kind between them. */
 export const REQUEST_FORMS = {
   FORWARD: { again: BOOL, writes: list(WRITE, MOST) },
   READ,
@@ -91,7 +90,7 @@ export function showClientMessage(m: ClientMessage): string {
   return m.kind === 'READAT' ? `READAT ${m.index}` : m.kind;
 }
 
-/** `set k "a"`, as in scripts. */
+/** Formats a command in script syntax, for example `set k "a"`. */
 export function showCommand(command: Command): string {
   const values = [
     ...('expected' in command ? [showValue(command.expected)] : []),

@@ -1,7 +1,7 @@
 /**
- * Clients of a node whose protocol orders updates in a log. An update goes to whoever leads, and is answered once it
- * is carried out here; a read is answered from the own state, once that is as far as the leader says. What nobody
- * answers is asked again, until its deadline.
+ * Client request handling for log-based protocols. An update is forwarded to the leader and completes when this node
+ * applies it. A read is served from the local state once that has reached the leader's read index. Requests are
+ * retransmitted until their deadline.
  */
 import { latin1Bytes } from '../../../base/encodings.ts';
 import type { Command, NodeId, Result } from '../../../base/operation.ts';
@@ -10,71 +10,74 @@ import { failure } from '../results.ts';
 import type { Forward, Read, ReadAt } from './client-messages.ts';
 import { type Store, type Write, answerOf } from './store.ts';
 
-/** The timer that asks again, and looks at deadlines. */
+/** The timer that drives retransmission and enforces deadlines. */
 export const TICK = 'tick';
 
-/** A request of a client of this node. */
+/** A pending request from one of this node's clients. */
 interface Request {
   readonly id: number;
   readonly command: Command;
   readonly deadlineUs: number;
-  /** When it last left for a leader, µs; null: it never did. */
+  /** The time in µs at which it was last sent to a leader, or null if it has never been sent. */
   sentUs: number | null;
 }
 
-/** Reads that the leader is asked about together. */
+/** A batch of reads that share one read index request. */
 interface Batch {
   readonly id: number;
   readonly reads: readonly Request[];
   sentUs: number;
-  /** They may be answered once everything up to here is carried out; null: nobody has said. */
+  /** The index that must be applied before the reads are served, or null until it is known. */
   index: number | null;
 }
 
 export interface Clients {
-  /** Updates, by the number that they have in the log; `made`: the last of these. */
+  /** The pending updates by sequence number. `made` is the last number assigned. */
   writes: Map<number, Request>;
   made: number;
-  /** Reads that nobody was asked about yet, and those that somebody was. */
+  /** The reads that wait for the next batch, and the batch in flight. */
   reads: Request[];
   batch: Batch | null;
   batches: number;
-  /** The node holds all that earlier lives told their clients. */
+  /** Whether the local state includes everything that earlier incarnations returned to clients. */
   ready: boolean;
-  /** The timer is armed. */
+  /** Whether the timer is armed. */
   ticking: boolean;
 }
 
-/** The step that runs: its time, and where its effects go. */
+/** The time and the effects sink of the current step. */
 export interface Turn {
   nowUs: number;
-  // The messages of the protocol are those of this folder and others.
+  // Each protocol adds its own messages to the shared ones, so the message type is left open.
   // eslint-disable-next-line @typescript-eslint/no-explicit-any
   out: Effects<any, any>;
 }
 
-/** What a node of such a protocol has. The turn is in it so that the rules read as rules; it is not saved. */
+/** The client-facing state of a log-based node. It includes the step context for convenience, which is not saved. */
 export interface Serving extends Turn {
   readonly config: Config<{ readonly retransmitUs: number }>;
   readonly incarnation: number;
-  /** Who leads, as far as it knows. */
+  /** The current leader, as far as this node knows. */
   readonly leader: NodeId | null;
-  /** All up to here is committed, and carried out. */
+  /** The index up to which entries are committed and applied. */
   readonly commit: number;
   store: Store;
   readonly clients: Clients;
 }
 
-/** Reads of one life that are asked about together. */
+/** Identifies a batch of reads by incarnation and batch id. */
 export type Question = Omit<Read, 'kind'>;
 
-/** What the protocol does where the node itself leads. */
+/** The protocol-specific handling of requests on the leader. */
 export interface Leadership<S> {
-  /** Into the log; `again`: some may be there. False: it takes nothing now. */
+  /**
+   * Appends updates to the log; with `isRetry`, some may be there already. Returns false if the leader cannot accept
+   * them now.
+   */
   take(s: S, writes: readonly Write[], again: boolean): boolean;
-  /** Says by `tell` how far the state must be. */
+  /** Confirms leadership and then reports the read index through `sendReadIndex`. */
   confirm(s: S, to: NodeId, question: Question): void;
-  /** Finds that out from others than the leader. False: the leader is to be asked. Absent: it always is. */
+  /** Obtains the read index without the leader. Returning false, or omitting this method, falls back to the leader. */
   survey?(s: S, question: Question): boolean;
 }
 
@@ -92,7 +95,7 @@ export function newClients(): Clients {
   };
 }
 
-/** Something waits: somebody has to look whether it is answered. */
+/** Arms the timer that monitors pending requests, unless it is armed already. */
 export function watch({ clients, config, out }: Serving): void {
   if (clients.ticking) return;
   clients.ticking = true;
@@ -120,13 +123,14 @@ export class ClientsOf<S extends Serving> {
   }
 
   #read(s: S, request: Request): void {
-    // Before the first answer of a leader this node may hold less than it once told clients.
+    // Until it first hears from a leader, a restarted node may have an older state than it has already returned to
+    // clients.
     if (s.config.mode === 'local' && s.clients.ready) return answerRead(s, request);
     s.clients.reads.push(request);
     if (s.clients.batch === null) this.#askAboutReads(s);
   }
 
-  /** To the leader; `again`: it may have them already. */
+  /** Forwards updates to the leader. `isRetry` means that the leader may already have them. */
   #forward(s: S, numbers: readonly number[], again: boolean): void {
     const { clients, config, incarnation, leader } = s;
     if (leader === null || numbers.length === 0) return;
@@ -145,7 +149,7 @@ export class ClientsOf<S extends Serving> {
     for (const one of requests) one.sentUs = s.nowUs;
   }
 
-  /** About the reads that it was asked about before, or all that wait. */
+  /** Requests the read index for the current batch, or for a new batch of all waiting reads. */
   #askAboutReads(s: S): void {
     const { clients, config, incarnation, leader } = s;
     const { survey } = this.#leadership;
@@ -163,7 +167,7 @@ export class ClientsOf<S extends Serving> {
     else s.out.send(leader, question, 0);
   }
 
-  /** What others ask and answer. */
+  /** Handles forwarded requests and read index responses. */
   receive(s: S, from: NodeId, m: Forward | Read | ReadAt): void {
     if (m.kind === 'READAT') onReadAt(s, m);
     else if (s.leader !== s.config.self) return;
@@ -171,13 +175,13 @@ export class ClientsOf<S extends Serving> {
     else this.#leadership.confirm(s, from, m);
   }
 
-  /** Somebody leads now: whatever waits goes there. */
+  /** Sends all pending requests to a new leader. */
   onLeader(s: S): void {
     this.#forward(s, [...s.clients.writes.keys()], true);
     this.#askAboutReads(s);
   }
 
-  /** The state is far enough for reads that wait. To be called after every step. */
+  /** Serves the reads whose read index has been applied. It must be called after every step. */
   answerReads(s: S): void {
     const { clients } = s;
     while (clients.batch !== null && s.commit >= (clients.batch.index ?? Infinity)) {
@@ -188,7 +192,7 @@ export class ClientsOf<S extends Serving> {
     }
   }
 
-  /** Time passed. `busy`: the timer is wanted for something else too. */
+  /** Expires and retransmits pending requests. `busy` keeps the timer running for other users. */
   tick(s: S, busy: boolean): void {
     const { clients, config, nowUs, out } = s;
     const { writes } = clients;
@@ -217,7 +221,8 @@ const NEVER = failure('EXPIRED', 'no leader answered in time');
 
 function answerRead({ store, config, out }: Serving, { id, command }: Request): void {
   const { machine } = config;
-  // A question of somebody's own comes as the name of a key. A majority has on disk whatever the state says.
+  // A custom state machine's query is passed as the key. The applied state is durable on a majority, so nothing is
+  // deferred.
   const result: Result =
     machine === undefined
       ? { type: 'value', value: store.values.get(command.key) ?? null }
@@ -225,28 +230,28 @@ function answerRead({ store, config, out }: Serving, { id, command }: Request): 
   out.reply(id, result, 0);
 }
 
-/** An update is carried out: its client waited for this. */
+/** Responds to the client of an update that has been applied. */
 export function answer({ clients, out }: Serving, write: number, result: Result): void {
   const request = clients.writes.get(write);
   if (request === undefined) return;
   clients.writes.delete(write);
-  // A majority has it on disk: nothing to wait for.
+  // The update is durable on a majority, so the response need not wait for the local disk.
   out.reply(request.id, result, 0);
 }
 
-/** Reads that this node asked about may be answered once everything up to `index` is carried out. */
+/** Records the read index of this node's current batch. */
 function onReadAt(s: Serving, { life, id, index }: Question & { readonly index: number }): void {
   const { batch } = s.clients;
   if (life === s.incarnation && id === batch?.id) batch.index = index;
 }
 
-/** The answer of a leader to a question about reads. */
+/** Sends the leader's response to a read index request. */
 export function tell(s: Serving, to: NodeId, { life, id }: Question, index: number): void {
   if (to === s.config.self) onReadAt(s, { life, id, index });
   else s.out.send(to, { kind: 'READAT', life, id, index }, 0);
 }
 
-/** Nobody waits for this request any more. */
+/** Forgets a request that has expired or whose client has disconnected. */
 export function leave(clients: Clients, id: number): void {
   for (const [number, one] of clients.writes) if (one.id === id) clients.writes.delete(number);
   const isOther = (one: Request): boolean => one.id !== id;

@@ -1,4 +1,4 @@
-/** Entries of a log that hold updates alone, and the records that every such log has, in words and in bytes. */
+/** The log entries and records that log-based protocols share, with their text and binary formats. */
 import { type Form, UINT } from '../../codec/forms.ts';
 import { BYTES } from '../message-codec.ts';
 import { showCommand } from './client-messages.ts';
@@ -9,13 +9,13 @@ import { WRITE } from './store.ts';
 
 export type LogRecord = EntryRecord | StateRecord;
 
-/** @param empty what it is called when it holds nothing */
+/** @param empty The label for a no-op entry. */
 export function showEntry({ write, members }: LogEntry, empty = 'nothing'): string {
   if (write !== undefined) return showCommand(write.command);
   return members === undefined ? empty : showMembers(members);
 }
 
-/** `after 4.2: 5.3 set k "a", 6.3 nothing`. */
+/** Formats entries, for example `after 4.2: 5.3 set k "a", 6.3 nothing`. */
 export function showEntries(before: Place, entries: readonly LogEntry[], empty?: string): string {
   const placed = entries.map((entry, i) => {
     const place = { index: before.index + 1 + i, term: entry.term };
@@ -26,7 +26,7 @@ export function showEntries(before: Place, entries: readonly LogEntry[], empty?:
 
 const CONTENTS = ['nothing', 'write', 'members'] as const;
 
-/** Reading may throw on bytes that are none. */
+/** Encodes a log entry. Reading may throw on invalid bytes. */
 export const ENTRY: Form<LogEntry> = {
   write(w, { term, write, members }) {
     w.uint(term);
@@ -37,7 +37,7 @@ export const ENTRY: Form<LogEntry> = {
   read(r) {
     const term = r.uint();
     const content = CONTENTS[r.u8()];
-    if (content === undefined) throw new RangeError('no such entry');
+    if (content === undefined) throw new RangeError('Unknown log entry type');
     if (content === 'write') return { term, write: WRITE.read(r) };
     return content === 'members' ? { term, members: MEMBERS.read(r) } : { term };
   },

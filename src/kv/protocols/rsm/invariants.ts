@@ -1,4 +1,4 @@
-/** What must hold of every log that a leader orders, and what has to be remembered for it. */
+/** The invariants of leader-based logs, and the ghost state that they need. */
 import { nodeName } from '../../../base/node-name.ts';
 import type { NodeId } from '../../../base/operation.ts';
 import { ghostOf } from '../ghosts.ts';
@@ -6,17 +6,17 @@ import type { Invariant, GlobalState } from '../machine.ts';
 import { type Commits, type Logged, type NameOf, byTerm } from './log.ts';
 
 export interface LogGhost {
-  /** Who led a term. */
+  /** The leader of each term. */
   readonly leaders: Map<number, NodeId>;
-  /** By index − 1: the name of the entry that was carried out there. The first node says it for all. */
+  /** The identity of the entry applied at each index (offset by one), as reported by the first node to apply it. */
   readonly names: (number | string)[];
-  /** The term in which the last of them was known to be committed. */
+  /** The term in which the last of these entries was known to be committed. */
   knownIn: number;
   twoLeaders: string | null;
   twoEntries: string | null;
 }
 
-/** The ghost lives on the events `leads`, whose detail is a term, and `commits`. */
+/** The ghost state is built from `leads` events, whose detail is a term, and from `commits` events. */
 export const LOG_GHOST = ghostOf<LogGhost>(
   () => ({ leaders: new Map(), names: [], knownIn: 0, twoLeaders: null, twoEntries: null }),
   (g, node, { type, detail }) => {
@@ -28,7 +28,7 @@ export const LOG_GHOST = ghostOf<LogGhost>(
 function onLeads(g: LogGhost, node: NodeId, term: number): void {
   const before = g.leaders.get(term);
   if (before !== undefined && before !== node)
-    g.twoLeaders ??= `${nodeName(before)} and ${nodeName(node)} both led term ${term}`;
+    g.twoLeaders ??= `${nodeName(before)} and ${nodeName(node)} were both leaders in term ${term}`;
   g.leaders.set(term, node);
 }
 
@@ -39,19 +39,19 @@ function onCommits(g: LogGhost, node: NodeId, { after, names, in: knownIn }: Com
       g.names[after + i] = name;
       g.knownIn = knownIn;
     } else if (known !== name)
-      g.twoEntries ??= `${nodeName(node)} carried out another entry ${after + i + 1} than others: ${name}, not ${known}`;
+      g.twoEntries ??= `${nodeName(node)} applied a different entry at index ${after + i + 1}: ${name} instead of ${known}`;
   }
 }
 
-/** What the invariants ask of a node beside its log. */
+/** The protocol-specific queries that the invariants need. */
 export interface LogRules<S extends Logged> {
-  /** The term that it leads, and may change the log in; undefined: it does not lead. */
+  /** Returns the term in which the node is an active leader, or undefined if it is not one. */
   leads(s: S): number | undefined;
-  /** Do these nodes make a majority for what stands at `index`, as `s` sees it? */
+  /** Reports whether these nodes form a majority for the entry at `index`, according to `s`. */
   isMajority(s: S, has: (id: NodeId) => boolean, index: number): boolean;
-  /** As in the event `commits`; absent: by term. */
+  /** Identifies an entry as the `commits` event does. The default is its term. */
   readonly nameOf?: NameOf;
-  /** Absent: as far as `written` says. */
+  /** Reports whether an entry is durable. The default compares the index with `written`. */
   isOnDisk?(s: S, index: number): boolean;
 }
 
@@ -68,15 +68,15 @@ export function logInvariants<S extends Logged>(
   };
 }
 
-/** What they mean for people. */
+/** A plain-language explanation of each invariant violation. */
 export const LOG_MEANINGS: Readonly<Record<string, string>> = {
-  'one-leader': 'two nodes lead at the same time, and each may promise clients something else',
-  'same-entries': 'two nodes carried out different updates in the same place',
-  'leader-has-all': 'a leader lacks an update that clients were told is done',
-  'majority-holds': 'an update is done that fewer than a majority have on disk',
+  'one-leader': 'two nodes are leaders of the same term and may give clients conflicting results',
+  'same-entries': 'two nodes applied different updates at the same log index',
+  'leader-has-all': 'a leader is missing a committed update',
+  'majority-holds': 'a committed update is durable on less than a majority',
 };
 
-/** Whoever leads a later term has everything that was committed before. */
+/** Checks leader completeness: the leader of a later term has every committed entry. */
 function leaderHasAll<S extends Logged>(
   { nodes, ghost }: LogWorld<S>,
   { leads, nameOf }: LogRules<S>,
@@ -85,12 +85,12 @@ function leaderHasAll<S extends Logged>(
   for (const s of nodes) {
     const term = leads(s);
     if (term !== undefined && term >= ghost.knownIn && !holds(s, index, ghost, nameOf))
-      return `${nodeName(s.config.self)} leads term ${term} without entry ${index}, which is committed`;
+      return `${nodeName(s.config.self)} is the leader of term ${term} but lacks the committed entry ${index}`;
   }
   return undefined;
 }
 
-/** What is committed, a majority has on disk. */
+/** Checks that the last committed entry is durable on a majority. */
 function majorityHolds<S extends Logged>(
   { nodes, ghost }: LogWorld<S>,
   { isMajority, nameOf, isOnDisk = isWritten }: LogRules<S>,
@@ -99,11 +99,11 @@ function majorityHolds<S extends Logged>(
   if (index === 0) return undefined;
   const lacking = nodes.filter((s) => !isOnDisk(s, index) || !holds(s, index, ghost, nameOf));
   const ids = new Set(lacking.map((s) => s.config.self));
-  // Those that are down are not looked at: they may hold it.
+  // Nodes that are down are not inspected, so they are assumed to have the entry.
   const isHeld = ids.size === 0 || nodes.some((s) => isMajority(s, (id) => !ids.has(id), index));
   return isHeld
     ? undefined
-    : `entry ${index} is committed, and ${[...ids].map(nodeName).join(', ')} lack it`;
+    : `entry ${index} is committed but missing at ${[...ids].map(nodeName).join(', ')}`;
 }
 
 function isWritten({ written }: Logged, index: number): boolean {

@@ -1,6 +1,6 @@
 /**
- * What the explorer looks at of protocols with a leader. Every run begins under the same one, so that a change of
- * leader is the first thing that can go wrong; they come as often as the bounds say, and nothing else takes time.
+ * The explorer's model of leader-based protocols. Every run starts with the same established leader, so the first
+ * possible fault is a leader change. Election timeouts fire as often as the bounds allow, and no other timer fires.
  */
 import { nodeName } from '../../../base/node-name.ts';
 import type { NodeId } from '../../../base/operation.ts';
@@ -11,12 +11,13 @@ import { plainModel } from '../model/plain-model.ts';
 import type { Protocol } from '../protocol.ts';
 import { ScriptWorld } from '../script/script-world.ts';
 
-/** A timer that goes off, and at which node. */
+/** A timer to fire, and the node at which to fire it. */
 type Turn = readonly [node: NodeId, timer: string];
 
 /**
- * @param election the timer after which a node wants to lead; `options`: in force unless the bounds name them
- * @param turns the timers after which somebody leads
+ * @param election The name of the election timer.
+ * @param options Default options, which the bounds may override.
+ * @param firings The timers to fire in order to establish the first leader.
  */
 export function ledFromStart(
   protocol: Protocol,
@@ -30,13 +31,14 @@ export function ledFromStart(
 ): Model {
   const led = { ...protocol, machine: machineLed(protocol, bounds.nodes, turns) };
   return {
-    // What is never delivered is lost; and links repeat nothing, or the log would grow for ever.
+    // A message that is never delivered counts as lost. Duplicates are excluded because they would make the log grow
+    // forever.
     ...plainModel(led, { ...bounds, options: { ...options, ...bounds.options }, network: 'bag' }),
     timer: (name) => (name === election ? 'charged' : 'never'),
   };
 }
 
-/** The machine of a node that finds itself, in its first life, in a cluster with a leader. */
+/** Wraps a state machine so that its first incarnation boots into a cluster that already has a leader. */
 function machineLed(
   protocol: Protocol,
   nodes: number,

@@ -1,6 +1,6 @@
 /**
- * A log of updates: what stands where, what of it is on disk, and what is carried out. A term is whatever a protocol
- * calls the time of one leader. An entry is the same everywhere if its index and term are.
+ * A replicated log, which tracks which entries are durable and which are applied. A term is the protocol's name for one
+ * leader's tenure. Entries with the same index and term are identical on all nodes.
  */
 import type { NodeId } from '../../../base/operation.ts';
 import type { ProtocolEvent } from '../machine.ts';
@@ -10,51 +10,51 @@ import { type Serving, answer } from './clients.ts';
 import type { Members } from './members.ts';
 import { type Store, type Write, apply, isCarriedOut, isSame } from './store.ts';
 
-/** A place in the log. */
+/** A position in the log. */
 export interface Place {
   readonly index: number;
   readonly term: number;
 }
 
-/** What stands at a place: an update, or who the members are; with neither it marks the begin of a term. */
+/** A log entry holds an update or a configuration. An entry with neither is a no-op that marks the start of a term. */
 export interface LogEntry {
   readonly term: number;
   readonly write?: Write;
   readonly members?: Members;
 }
 
-/** An entry on disk, which stands at its index. */
+/** The persistent record of the entry at `index`. */
 export interface EntryRecord {
   readonly kind: 'entry';
   readonly index: number;
   readonly entry: LogEntry;
 }
 
-/** What a node with such a log has. */
+/** The log-related state of a node. */
 export interface Logged extends Serving {
-  /** The place before the first entry that is kept. */
+  /** The position just before the first retained entry. */
   base: Place;
   entries: LogEntry[];
   commit: number;
-  /** The state on disk is that after this entry. */
+  /** The index of the last entry that the persisted snapshot includes. */
   stored: number;
-  /** The own disk has everything up to this position of its log, and up to this entry. */
+  /** The durable position of the disk, and the index of the last durable entry. */
   durableLsn: number;
   written: number;
-  /** Entries on their way to the disk: position in its log, index. Both ascend. */
+  /** The entries that are not yet durable, as pairs of disk position and log index. Both are ascending. */
   writing: (readonly [lsn: number, index: number])[];
 }
 
-/** Entries after which the state is written down in their place, if it is no larger than they are. */
+/** A snapshot is taken after this many entries, provided that the store has no more keys than that. */
 export const COMPACT_AFTER = 5_000;
-/** Entries that are kept for others, though the state holds them. */
+/** The number of entries retained after a snapshot, for lagging followers. */
 const KEPT = 1_000;
 
 export function lastIndex({ base, entries }: Logged): number {
   return base.index + entries.length;
 }
 
-/** Undefined: it is not there, or not any more. */
+/** Returns the term of an entry, or undefined if it does not exist or has been compacted. */
 export function termAt({ base, entries }: Logged, index: number): number | undefined {
   return index === base.index ? base.term : entries[index - base.index - 1]?.term;
 }
@@ -63,19 +63,22 @@ export function placeAt(s: Logged, index: number): Place {
   return { index, term: termAt(s, index) as number };
 }
 
-/** The entries between two of them: behind `after`, up to `last`. */
+/** Returns the entries with an index greater than `after`, up to and including `last`. */
 export function between(s: Logged, after: number, last: number): LogEntry[] {
   return s.entries.slice(after - s.base.index, last - s.base.index);
 }
 
-/** Was this node asked for anything that was carried out behind `after`? Then it waits to hear of that. */
+/** Reports whether any entry committed since `after` originated at node `id`, which is then waiting for the commit. */
 export function isAwaited(s: Logged, after: number, id: NodeId): boolean {
   for (let index = after + 1; index <= s.commit; index++)
     if (s.entries[index - s.base.index - 1]?.write?.origin.id === id) return true;
   return false;
 }
 
-/** Updates as entries of a term. `open`: some of them may be in there, or carried out, and are left out. */
+/**
+ * Wraps updates in entries of a term. If `open` is given, updates that are already in it or already applied are
+ * skipped.
+ */
 export function entriesOf(
   { store }: Logged,
   writes: readonly Write[],
@@ -88,20 +91,20 @@ export function entriesOf(
   return fresh.map((write) => ({ term, write }));
 }
 
-/** An entry at the end of the log, and the position at which the disk has it. */
+/** Appends an entry that becomes durable at disk position `lsn`. */
 export function put(s: Logged, entry: LogEntry, lsn: number): void {
   s.entries.push(entry);
   s.writing.push([lsn, lastIndex(s)]);
 }
 
-/** What stands at this index and behind it is gone. */
+/** Removes the entry at `index` and all later ones. */
 export function cutAt(s: Logged, index: number): void {
   s.entries.length = index - s.base.index - 1;
   s.written = Math.min(s.written, index - 1);
   s.writing = s.writing.map(([lsn, at]) => [lsn, Math.min(at, index - 1)]);
 }
 
-/** The disk has everything up to that position. */
+/** Handles the notification that the disk is durable up to `lsn`. */
 export function onDurable(s: Logged, lsn: number): void {
   s.durableLsn = lsn;
   const { writing } = s;
@@ -113,7 +116,7 @@ export function onDurable(s: Logged, lsn: number): void {
   else writing.splice(0, done);
 }
 
-/** The position after which everything up to an entry is on disk; 0: it is. */
+/** Returns the disk position at which all entries up to `index` are durable, or 0 if they already are. */
 export function positionOf({ written, writing }: Logged, index: number): number {
   if (index <= written) return 0;
   let at = writing.length - 1;
@@ -121,10 +124,7 @@ export function positionOf({ written, writing }: Logged, index: number): number 
   return writing[at]?.[0] ?? 0;
 }
 
-/**
- * Is it time to write the state down? Then the entries that nobody needs any more are those up to the index that is
- * returned.
- */
+/** Returns the index up to which the log should be compacted, or undefined if no snapshot is due. */
 export function compactTo(s: Logged): number | undefined {
   const since = s.commit - s.stored;
   const after = (s.config.options['compact'] as number | undefined) ?? COMPACT_AFTER;
@@ -132,34 +132,36 @@ export function compactTo(s: Logged): number | undefined {
   return Math.max(s.base.index, s.commit - Math.min(KEPT, after));
 }
 
-/** Entries up to there are gone. */
+/** Discards the entries up to and including `index`. */
 export function forgetTo(s: Logged, index: number): void {
   const base = placeAt(s, index);
   s.entries.splice(0, index - s.base.index);
   s.base = base;
 }
 
-/** What tells entries of one index apart: their term, or their update where one may stand there in several terms. */
+/**
+ * Distinguishes entries at the same index: by term, or by update if the protocol may re-propose one in a later term.
+ */
 export type NameOf = (entry: LogEntry) => number | string;
 
 export const byTerm: NameOf = ({ term }) => term;
 
-/** Detail of the event `commits`: these entries, by their names, behind `after`. */
+/** The detail of a `commits` event: the identities of the entries that follow index `after`. */
 export interface Commits {
   readonly after: number;
   readonly names: readonly (number | string)[];
-  /** The term of the node. */
+  /** The node's current term. */
   readonly in: number;
 }
 
-/** What traces tell of a log, whatever the protocol: how far it is committed. */
+/** Converts a `commits` event into a trace annotation with the new commit index. */
 export function tellOfLog({ type, detail }: ProtocolEvent): Told | undefined {
   if (type !== 'commits') return undefined;
   const { after, names } = detail as Commits;
   return { type: 'log', text: `committed to ${after + names.length}` };
 }
 
-/** Carries out what is committed, in order. Whoever was asked answers once it has the entry itself. */
+/** Applies committed entries in order. The node at which an update originated responds to its client. */
 export function carryOutTo(s: Logged, index: number, term: number, nameOf: NameOf = byTerm): void {
   const after = s.commit;
   const { config, incarnation } = s;
@@ -176,15 +178,15 @@ export function carryOutTo(s: Logged, index: number, term: number, nameOf: NameO
   s.out.event({ type: 'commits', detail: { after, names, in: term } satisfies Commits });
 }
 
-/** What a snapshot holds: the store, and the fields of the node that say who the members are. */
+/** The contents of a snapshot: the store, and the node's configuration fields. */
 export interface State {
   readonly store: Store;
   readonly more: object;
 }
 
 /**
- * A state that others made takes the place of what was carried out here. Entries behind it stay if they are of the
- * same log, or if others count on them in any case (`kept`). Nothing of that is on disk yet.
+ * Replaces the applied state with a received snapshot, without persisting it. Later entries are retained if the log
+ * matches the snapshot, or if `keepSuffix` says that other nodes rely on them.
  */
 export function takeState(s: Logged, place: Place, state: State, kept = false): void {
   const { index } = place;
@@ -195,9 +197,9 @@ export function takeState(s: Logged, place: Place, state: State, kept = false): 
   answerWhatIsIn(s);
 }
 
-/** At boot: what was written down here. */
+/** Restores the persisted snapshot at boot. */
 export function recallState(s: Logged, place: Place, state: State | undefined): void {
-  if (state === undefined) throw new RangeError('the state on disk is none');
+  if (state === undefined) throw new RangeError('The snapshot on disk is invalid');
   const { index } = place;
   Object.assign(s, { base: place, entries: [], commit: index, stored: index, ...state.more });
   takeStore(s, state.store);
@@ -209,7 +211,7 @@ function takeStore(s: Serving, store: Store): void {
   s.store = { ...store, state: null };
 }
 
-/** Updates of this node that are in there. What they answered is known where it can only be one thing. */
+/** Completes the local updates that a snapshot includes. Their result is known only for blind writes. */
 function answerWhatIsIn(s: Logged): void {
   const origin = { id: s.config.self, inc: s.incarnation };
   for (const [id, { command }] of s.clients.writes)

@@ -1,4 +1,4 @@
-/** The machine of every protocol with such a log: how a life begins, what each step does, and what a node is. */
+/** The state machine skeleton that all log-based protocols share: recovery, input dispatch and status. */
 import type { NodeRef } from '../../../base/operation.ts';
 import { type Input, type Machine, NO_EFFECTS } from '../machine.ts';
 import { loadPlain, savePlain } from '../saved-state.ts';
@@ -15,26 +15,31 @@ type Kinded = { readonly kind: string };
 type Asked = Forward | Read | ReadAt;
 type Wished = Wish | Granted;
 
-/** What a protocol brings. @typeParam S state, @typeParam M message, @typeParam R log record */
+/**
+ * The protocol-specific hooks.
+ * @typeParam S The state.
+ * @typeParam M A message.
+ * @typeParam R A log record.
+ */
 export interface LogProtocol<S extends LogState, M, R> extends LogRules<S> {
   newState(life: Life<S>): S;
-  /** A new disk begins with it: whoever finds nothing at all later on knows that it has lost something. */
+  /** The first record of a new disk, so that an empty log at a later boot reveals a lost disk. */
   readonly first: R;
   recall(s: S, record: R): void;
-  /** Everything is recalled: it looks for a leader. */
+  /** Starts looking for a leader once all records have been replayed. */
   begin(s: S): void;
 
   readonly clients: ClientsOf<S>;
   readonly changes: ChangesOf<S>;
-  /** Who serves clients, by what is committed. */
+  /** Returns the committed configuration, which determines whether the node serves clients. */
   members(s: S): Members;
-  /** The time of one leader, by its number. */
+  /** Returns the current term, ballot or epoch. */
   termOf(s: S): number;
   receive(s: S, from: NodeRef, m: Exclude<M, ClientMessage>): void;
-  /** More of the own log is on disk. */
+  /** Runs when more of the local log has become durable. */
   stored(s: S): void;
   readonly timers: Readonly<Record<string, (s: S) => void>>;
-  /** What may be due after any step. */
+  /** Runs at the end of every step. */
   settle(s: S): void;
 
   status(s: S, members: Members): Pick<MachineStatus, 'role' | 'copying' | 'facts'>;
@@ -67,7 +72,7 @@ export function logMachine<S extends LogState, M extends Kinded, R>(
       if (s.leader !== null && (s.leader !== leader || termOf(s) !== term)) clients.onLeader(s);
       clients.answerReads(s);
       protocol.settle(s);
-      // The explorer keeps states by the thousand: without what was sent.
+      // Drop the effects so that the explorer's saved states do not retain sent messages.
       turn.out = NO_EFFECTS;
     },
 

@@ -1,4 +1,4 @@
-/** A log whose entries say who the members are. One that does counts from the moment at which it stands there (RF-19). */
+/** A log with configuration entries, each of which takes effect as soon as it is appended (RF-19). */
 import type { NodeId } from '../../../base/operation.ts';
 import {
   type EntryRecord,
@@ -18,14 +18,14 @@ import type { Batch } from './replication.ts';
 import type { Write } from './store.ts';
 
 export interface MemberLog extends Logged {
-  /** Who the members were at `base`. */
+  /** The configuration at `base`. */
   baseMembers: Members;
-  /** Those of the last entry that says so, committed or not, and where that stands. */
+  /** The latest configuration, whether or not it is committed, and the index of its entry. */
   members: Members;
   changed: number;
 }
 
-/** Who the members were when an entry was the last one. */
+/** Returns the configuration that was in effect at `index`. */
 export function membersAt(s: MemberLog, index: number): Members {
   const { base, entries, baseMembers, members: latest, changed } = s;
   if (index >= changed) return latest;
@@ -36,19 +36,19 @@ export function membersAt(s: MemberLog, index: number): Members {
   return baseMembers;
 }
 
-/** Is it enough that these have an entry? It may be committed by the members of its time, or by later ones. */
+/** Reports whether these nodes form a majority for an entry, in either its own configuration or the latest one. */
 export function holdsMajority(s: MemberLog, has: (id: NodeId) => boolean, index: number): boolean {
   return isMajority(s.members, has) || isMajority(membersAt(s, index), has);
 }
 
-/** The latest members, anew: entries have gone, or others have come. */
+/** Recomputes the latest configuration after the log has been truncated or replaced. */
 export function findMembers(s: MemberLog): void {
   const at = s.entries.findLastIndex(({ members }) => members !== undefined);
   s.members = s.entries[at]?.members ?? s.baseMembers;
   s.changed = s.base.index + at + 1;
 }
 
-/** Entries that nobody needs any more go, once they are many. True: the state has to be written down instead. */
+/** Discards old entries if a snapshot is due. Returns true if the caller must now persist the snapshot. */
 export function compact(s: MemberLog): boolean {
   const index = compactTo(s);
   if (index === undefined) return false;
@@ -57,29 +57,32 @@ export function compact(s: MemberLog): boolean {
   return true;
 }
 
-/** At boot: what stood at this index, and behind it, is gone. */
+/** Replays an entry record at boot, replacing the entry at its index and all later ones. */
 export function recallEntry(s: MemberLog, { index, entry }: EntryRecord): void {
   s.entries.length = Math.min(s.entries.length, index - s.base.index - 1);
   s.entries.push(entry);
 }
 
-/** Puts an entry at its place; what stands there, and behind it, is gone. */
+/** Stores and persists an entry at `index`, replacing the existing entry there and all later ones. */
 export function keep(s: MemberLog, index: number, entry: LogEntry): void {
   if (index <= lastIndex(s)) cut(s, index);
   put(s, entry, s.out.append({ kind: 'entry', index, entry } satisfies EntryRecord));
   if (entry.members !== undefined) Object.assign(s, { members: entry.members, changed: index });
 }
 
-/** Whoever was made a member by an entry that is gone is none. */
+/** Truncates the log, which also reverts any configuration that the removed entries introduced. */
 export function cut(s: MemberLog, index: number): void {
   cutAt(s, index);
   findMembers(s);
 }
 
-/** Entries that may wait for a majority. */
+/** The maximum number of uncommitted entries. */
 const MOST_OPEN = 100_000;
 
-/** As leader: updates of clients go into the log; `again`: some may be there. False: it takes none now. */
+/**
+ * Proposes clients' updates on the leader; with `isRetry`, some may be in the log already. Returns false if the log is
+ * full.
+ */
 export function takeWrites<S extends MemberLog>(
   s: S,
   writes: readonly Write[],
@@ -94,7 +97,7 @@ export function takeWrites<S extends MemberLog>(
   return true;
 }
 
-/** As follower: what the leader has behind a place, from where the own log differs. Returns the index of the last. */
+/** Appends a batch on a follower, from the first entry that differs. Returns the index of the batch's last entry. */
 export function takeEntries(s: MemberLog, { before, entries }: Batch): number {
   let { index } = before;
   for (const entry of entries)

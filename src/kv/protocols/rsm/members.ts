@@ -1,40 +1,40 @@
 /**
- * Who decides about a log: a majority of its members, and while several change at once, of the new ones too. They are
- * named by entries of the log itself.
+ * The configuration of a replicated log, which is stored in the log itself. A quorum is a majority of the voters and,
+ * under joint consensus, also a majority of the new voters.
  */
 import { type Form, UINT, list, nullable, struct } from '../../codec/forms.ts';
 import { MAX_NODES, nodeName } from '../../../base/node-name.ts';
 import type { NodeId } from '../../../base/operation.ts';
 import type { Config } from '../machine.ts';
 
-/** Who has a vote, and who only listens. Ids ascend. */
+/** A configuration of voters and learners. All ids are in ascending order. */
 export interface Members {
   readonly voters: readonly NodeId[];
-  /** The voters to come, while several change at once: then a majority of both decides. */
+  /** The new voters during joint consensus, when decisions need a majority of both sets. */
   readonly next: readonly NodeId[] | null;
-  /** They get all entries, and have no vote. */
+  /** The learners, which receive all entries but do not vote. */
   readonly learners: readonly NodeId[];
-  /** The last wishes that came true, by node: an earlier one that comes late is none any more. */
+  /** The last completed membership request of each node, so that older, delayed requests can be ignored. */
   readonly wishes: readonly WishNumber[];
-  /** Changes so far. */
+  /** The number of configuration changes so far. */
   readonly epoch: number;
 }
 
-/** Who wished for something, in which life, and a number that grows within it. */
+/** Identifies a membership request by its node, that node's incarnation and a sequence number. */
 export interface WishNumber {
   readonly who: NodeId;
   readonly life: number;
   readonly number: number;
 }
 
-/** The members of the start. */
+/** Returns the initial configuration. */
 export function founders(ids: readonly NodeId[]): Members {
   return { voters: ids, next: null, learners: [], wishes: [], epoch: 0 };
 }
 
 /**
- * Its disk is empty, and it was there from the start: it has forgotten what it promised. Whoever comes later has promised
- * nothing.
+ * Detects an initial member that restarted with an empty disk and so lost its votes. A node that joins later has none
+ * to lose.
  */
 export function hasForgotten(
   { self, members, acceptors = members }: Config,
@@ -53,7 +53,7 @@ function isMost(ids: readonly NodeId[], has: (id: NodeId) => boolean): boolean {
   return count > ids.length / 2;
 }
 
-/** Of numbers by member, the highest that a majority has reached. */
+/** Returns the highest value that a quorum has reached, given the value of each node. */
 export function reached({ voters, next }: Members, of: (id: NodeId) => number): number {
   const highest = reachedByMost(voters, of);
   return next === null ? highest : Math.min(highest, reachedByMost(next, of));
@@ -80,7 +80,7 @@ export function isMember(members: Members, id: NodeId): boolean {
   return isVoter(members, id) || members.learners.includes(id);
 }
 
-/** All that get entries, ascending. */
+/** Returns all voters and learners in ascending order. */
 export function allOf({ voters, next, learners }: Members): readonly NodeId[] {
   return ascending([...voters, ...(next ?? []), ...learners]);
 }
@@ -93,7 +93,7 @@ export function ascending(ids: readonly NodeId[]): NodeId[] {
   return [...new Set(ids)].toSorted((a, b) => a - b);
 }
 
-/** One voter more or less is one step; more of them take two, and majorities of both in between (RF-20). */
+/** Adding or removing one voter takes a single step. A larger change goes through joint consensus (RF-20). */
 export function changeTo(
   members: Members,
   voters: readonly NodeId[],
@@ -106,7 +106,7 @@ export function changeTo(
   return { ...members, next: voters, learners };
 }
 
-/** `n1 n2 n3`, `n1 n2 n3 to n1 n4`, `n1 n2; n3 learns`. */
+/** Formats a configuration, for example `n1 n2 n3`, `n1 n2 n3 to n1 n4` or `n1 n2; n3 learns`. */
 export function showMembers({ voters, next, learners }: Members): string {
   const named = (ids: readonly NodeId[]): string => ids.map(nodeName).join(' ');
   const coming = next === null ? '' : ` to ${named(next)}`;

@@ -1,4 +1,4 @@
-/** What protocols with such a log have in common for those who use them. */
+/** The `Protocol` properties that all log-based protocols share. */
 import { type Mode, LINEARIZABLE } from '../../../base/mode.ts';
 import type { Protocol } from '../protocol.ts';
 import { MEMBER_HELP, memberCommand } from './changes.ts';
@@ -21,7 +21,7 @@ export const LOG_PROTOCOL = {
   }),
 } satisfies Partial<Protocol>;
 
-/** What transcripts are silent about. */
+/** The timers and messages that transcripts omit. */
 export const LOG_QUIET = {
   quietTimers: ['election', 'heartbeat', 'tick'],
   quietMessages: ['BEAT', 'HEARD'],
@@ -30,8 +30,8 @@ export const LOG_QUIET = {
 type Line = readonly [name: string, text: string];
 
 /**
- * What transcripts show of a node: the entries that it keeps, how far they are committed, and its keys.
- * @param name what an entry is called, before its number
+ * Describes a node for transcripts: its retained entries, its commit index and its keys.
+ * @param name The label that precedes each entry's index.
  */
 export function linesOf(
   { base, entries, commit, store }: Logged,
@@ -46,33 +46,33 @@ export function linesOf(
   ];
 }
 
-/** The option `compact`. */
+/** The definition of the `compact` option. */
 export const COMPACT = {
   default: COMPACT_AFTER,
-  about: 'entries after which the state is written down in their place',
+  about: 'number of entries after which the log is compacted into a snapshot',
 };
 
 export const CONFIRMED: Mode = {
   ...LINEARIZABLE,
-  about: 'reads at any node, once a majority has said who leads',
+  about: 'any node serves reads after a majority has confirmed the leader',
 };
 
 export const LOCAL: Mode = {
   name: 'local',
   promises: ['session-guarantees'],
-  about: 'reads of what a node has, which may be old',
+  about: "reads return the node's local state and may be stale",
 };
 
 /**
- * What logs and traces tell of leaders.
- * @param time what it is called that one leads for: `leads term 3`
- * @param idle what a node is that leads no more
+ * Builds the log lines and trace annotations for leader changes.
+ * @param termName The protocol's word for a term.
+ * @param idleRole The role of a node after it steps down.
  */
 export function newsOfLeaders(time: string, idle: string) {
   return {
     notice({ type, detail }) {
-      if (type === 'leads') return `leads ${time} ${String(detail)}`;
-      return type === 'steps down' ? `leads no more, since ${time} ${String(detail)}` : undefined;
+      if (type === 'leads') return `became leader in ${time} ${String(detail)}`;
+      return type === 'steps down' ? `stepped down in ${time} ${String(detail)}` : undefined;
     },
     tell(event) {
       const { type, detail } = event;

@@ -1,4 +1,4 @@
-/** What a leader knows of a node that follows it, and what that lacks. */
+/** The leader's replication progress for each follower. */
 import type { Writer } from '../../../base/bytes.ts';
 import type { NodeId } from '../../../base/operation.ts';
 import type { Random } from '../../../base/random.ts';
@@ -25,23 +25,23 @@ import {
   withPiece,
 } from './snapshots.ts';
 
-/** Messages with entries that a node may owe an answer for; what comes meanwhile goes together. */
+/** The maximum number of unacknowledged append messages per follower. Entries that arrive meanwhile are batched. */
 const FLYING = 8;
-/** Entries in one. */
+/** The maximum number of entries in one message. */
 const MOST = 1_000;
 
 export interface Peer {
-  /** The entry that it is sent next. */
+  /** The index of the next entry to send. */
   next: number;
-  /** Up to here it has on disk what the leader has. */
+  /** The highest index that is known to be durable on the follower and to match the leader's log. */
   match: number;
-  /** The latest round of messages that it answered. */
+  /** The latest heartbeat round that it acknowledged. */
   round: number;
-  /** When it was last heard, µs. */
+  /** The time of its last response, in µs. */
   heardUs: number;
-  /** Messages with entries that it has not answered. */
+  /** The number of unacknowledged append messages. */
   flying: number;
-  /** The state that it is sent where the entries are gone. */
+  /** The snapshot being sent because the entries that it needs were compacted. */
   snapshot: Leaving | null;
 }
 
@@ -49,14 +49,14 @@ export function newPeer(next: number, nowUs: number): Peer {
   return { next, match: 0, round: 0, heardUs: nowUs, flying: 0, snapshot: null };
 }
 
-/** Peers ascend by their ids, however they come, so that the same state always does the same. */
+/** Adds a peer, keeping the map sorted by id so that equal states behave identically. */
 export function addPeer<P extends Peer>(s: { peers: Map<NodeId, P> }, id: NodeId, peer: P): void {
   s.peers = new Map([...s.peers, [id, peer] as const].toSorted(([a], [b]) => a - b));
 }
 
 /**
- * How long a node waits for a leader before it wants to lead: by chance up to twice as long, so that ties are rare.
- * Where nobody ever led nobody is disturbed, and the nodes try one after the other.
+ * Returns the election timeout, randomized up to twice its value to make split votes rare. A new cluster has no leader
+ * to disrupt, so its nodes start elections early, one after another.
  */
 export function patience({ config, chance, incarnation }: Waiting, neverLed: boolean): number {
   const { electionUs, heartbeatUs } = config.timing;
@@ -70,7 +70,7 @@ interface Waiting {
   readonly incarnation: number;
 }
 
-/** As leader: it was heard lately, or is the leader itself. */
+/** Reports whether the leader has heard from the node within the election timeout. It always counts itself. */
 export function isHeard({ config, peers, nowUs }: Leading, id: NodeId): boolean {
   const silentUs = nowUs - (peers.get(id)?.heardUs ?? -Infinity);
   return id === config.self || silentUs < (config.timing['electionUs'] as number);
@@ -82,25 +82,26 @@ interface Leading {
   readonly nowUs: number;
 }
 
-/** Entries behind a place. */
+/** The entries that follow a log position. */
 export interface Batch {
   readonly before: Place;
   readonly entries: readonly LogEntry[];
 }
 
-/** What a leader may send. */
+/** Describes what the leader can send. */
 interface Sending<M> {
   readonly term: number;
-  /** The last entry that may go. */
+  /** The index of the last entry that may be sent. */
   readonly end: number;
   make(batch: Batch): M;
-  /** For those that lack entries which are gone. */
+  /** Builds a snapshot for a follower that needs compacted entries. */
   snapshot(): Snapshot;
 }
 
 /**
- * What a node lacks, as long as it answers: entries, or the next piece of the state. Returns the last message with
- * entries. `last`: that of the node before; if this one needs the same, it gets the same, which is put into bytes once.
+ * Sends a follower its missing entries, up to the in-flight limit, or the next snapshot chunk. Returns the last append
+ * message. If `last`, the message sent to the previous follower, also fits this one, it is reused so that it is encoded
+ * only once.
  */
 export function sendLacking<M extends Batch>(
   s: Logged,
@@ -110,7 +111,7 @@ export function sendLacking<M extends Batch>(
   last?: M,
 ): M | undefined {
   if (peer.next <= s.base.index) {
-    // Once more, if nobody said that it came.
+    // An unacknowledged chunk is simply sent again.
     peer.snapshot ??= { ...snapshot(), at: 0 };
     s.out.send(to, nextPiece(peer.snapshot, term), 0);
     return last;
@@ -130,19 +131,19 @@ function batchBehind(s: Logged, index: number, end: number): Batch {
   return { before: placeAt(s, index), entries };
 }
 
-/** The place that an empty message says the node should have. */
+/** Returns the position that a heartbeat expects the follower's log to contain. */
 export function beforeNext(s: Logged, { next }: Peer): Place {
   return placeAt(s, Math.max(next - 1, s.base.index));
 }
 
-/** `ok`: the node holds what the leader does up to `index`. Else: it may from `index` on. */
+/** A follower's response. If `ok`, its log matches up to `index`; otherwise the leader should retry from `index`. */
 export interface Answer {
   readonly ok: boolean;
   readonly index: number;
   readonly round: number;
 }
 
-/** Behind what each protocol begins its answers with. */
+/** Writes the fields that follow each protocol's own response header. */
 export function writeAnswer(w: Writer, { ok, index, round }: Answer): void {
   w.bool(ok);
   w.uint(index);
@@ -160,7 +161,10 @@ export function onAnswer(peer: Peer, { ok, index, round }: Answer, toEntries: bo
     Object.assign(peer, { next: Math.max(index, peer.match + 1), flying: 0 });
 }
 
-/** A node that follows: from there on the leader shall send, so that it skips whole terms; undefined: it fits. */
+/**
+ * Checks the follower's log against `before`. Returns undefined if it matches, or else the index from which the leader
+ * should retry, skipping the whole conflicting term.
+ */
 export function whereItDiffers(s: Logged, before: Place): number | undefined {
   if (before.index < s.base.index) return undefined;
   const term = termAt(s, before.index);
@@ -171,7 +175,7 @@ export function whereItDiffers(s: Logged, before: Place): number | undefined {
   return index;
 }
 
-/** Somebody's reads, which wait until a majority has said that this node leads still. */
+/** A batch of reads that waits for a majority to confirm that this node is still the leader. */
 interface Confirmation {
   readonly to: NodeId;
   readonly question: Question;
@@ -179,18 +183,18 @@ interface Confirmation {
   readonly round: number;
 }
 
-/** Messages to all by which a leader learns that it is one. */
+/** The heartbeat rounds with which a leader confirms its leadership. */
 export interface Rounds {
   round: number;
-  /** Those that no majority has answered yet, and when they were sent. */
+  /** The rounds that no majority has acknowledged yet, with their send times. */
   rounds: (readonly [round: number, sentUs: number])[];
   confirmations: Confirmation[];
 }
 
 /**
- * Answers the reads for which a majority has confirmed that this node leads. Returns when the latest round was sent that
- * a majority answered just now, µs.
- * @param reached of numbers by node, the highest that a majority has reached
+ * Releases the reads whose round a majority has acknowledged. Returns the send time in µs of the latest newly
+ * acknowledged round.
+ * @param quorumValue Returns the highest value that a majority has reached, given the value of each node.
  */
 export function answerConfirmed(
   s: Serving & Rounds & { readonly peers: ReadonlyMap<NodeId, Peer> },
@@ -207,7 +211,10 @@ export function answerConfirmed(
   return sentUs;
 }
 
-/** A node says how much is there. `done`: all of it, and entries go on from there; `next`: the next piece may go. */
+/**
+ * Handles a snapshot chunk acknowledgement. After `done`, replication continues from the snapshot; after `next`, the
+ * next chunk may be sent.
+ */
 export function onPieced(peer: Peer, m: Pieced): 'done' | 'next' | 'old' {
   const now = afterPiece(peer.snapshot, m);
   if (now !== 'done') return now;
@@ -216,7 +223,7 @@ export function onPieced(peer: Peer, m: Pieced): 'done' | 'next' | 'old' {
   return now;
 }
 
-/** A piece arrives. `install` takes the whole; false: these bytes are no state. */
+/** Handles a snapshot chunk. `install` receives the complete snapshot and returns false if it is invalid. */
 export function onPiece<S extends Logged & { arriving: Arriving | null }>(
   s: S,
   from: NodeId,

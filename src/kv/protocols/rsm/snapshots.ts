@@ -1,4 +1,4 @@
-/** The state itself, in pieces, for nodes that lack entries which are gone. */
+/** Snapshots, and their transfer in chunks to followers that need compacted entries. */
 import { joined, keep } from '../../../base/memory.ts';
 import { Reader, Writer } from '../../../base/bytes.ts';
 import { readWhole } from '../../codec/compound.ts';
@@ -15,10 +15,10 @@ import {
 } from './log.ts';
 import { readStore, writeStore } from './store.ts';
 
-/** Bytes of a state in one message. */
+/** The number of snapshot bytes per message. */
 const PIECE = 64 * 1024;
 
-/** The state after everything up to a place, in bytes. */
+/** The encoded state after all entries up to a log position. */
 export interface Snapshot {
   readonly place: Place;
   readonly bytes: Uint8Array;
@@ -33,7 +33,7 @@ export const PLACE: Form<Place> = {
 };
 export const SNAPSHOT = struct<Snapshot>({ place: PLACE, bytes: BYTES });
 
-/** The state of a node: its store, and behind that what `more` writes. */
+/** Builds a snapshot of the store, followed by whatever `writeExtra` writes. */
 export function snapshotWith(s: Logged, more: (w: Writer) => void): Snapshot {
   const w = new Writer();
   writeStore(w, s.store, s.config.machine);
@@ -41,7 +41,7 @@ export function snapshotWith(s: Logged, more: (w: Writer) => void): Snapshot {
   return { place: placeAt(s, s.commit), bytes: keep(w.view()) };
 }
 
-/** The other way. Undefined: these bytes are no state. */
+/** Decodes the output of `encodeSnapshot`. Returns undefined if the bytes are invalid. */
 export function stateOf(bytes: Uint8Array, more: (r: Reader) => object): State | undefined {
   return readWhole(new Reader(bytes), (r) => {
     const store = readStore(r);
@@ -49,11 +49,11 @@ export function stateOf(bytes: Uint8Array, more: (r: Reader) => object): State |
   });
 }
 
-/** A snapshot on disk: it takes the place of all that stands before it. */
+/** The persistent record of a snapshot, which replaces all earlier records. */
 export type StateRecord = Snapshot & { readonly kind: 'base' };
 
 /**
- * The whole log of the disk anew: the state as it is, what the node promised, and what is not committed yet. Returns its
+ * Replaces the log on disk with the snapshot, the node's promise records and the uncommitted entries. Returns its
  * position.
  */
 export function writeDown<R>(s: Logged, state: Snapshot, ...promised: readonly R[]): number {
@@ -67,17 +67,17 @@ export function writeDown<R>(s: Logged, state: Snapshot, ...promised: readonly R
   return lsn;
 }
 
-/** A snapshot on its way to a node: so many of its bytes are there. */
+/** A snapshot that is being sent. `at` is the number of bytes acknowledged. */
 export type Leaving = Snapshot & { at: number };
 
-/** A snapshot on its way here, as far as it has come. */
+/** A partially received snapshot. */
 export interface Arriving {
   readonly place: Place;
   readonly parts: readonly Uint8Array[];
   readonly at: number;
 }
 
-/** A part of the state at a place; `of`: bytes of all of it. */
+/** A chunk of a snapshot. `of` is the total size in bytes. */
 export interface Piece {
   readonly kind: 'PIECE';
   readonly term: number;
@@ -86,7 +86,7 @@ export interface Piece {
   readonly of: number;
   readonly bytes: Uint8Array;
 }
-/** So many bytes of it are there. */
+/** Acknowledges the first `at` bytes of a snapshot. */
 export interface Pieced {
   readonly kind: 'PIECED';
   readonly term: number;
@@ -99,17 +99,20 @@ export function nextPiece({ place, bytes, at }: Leaving, term: number): Piece {
   return { kind: 'PIECE', term, place, at, of: bytes.length, bytes: piece };
 }
 
-/** `done`: all of it is there. `next`: the next piece is wanted. `old`: this was said before. */
+/**
+ * Returns `done` if the snapshot is complete, `next` if the next chunk is due, and `old` for a stale acknowledgement.
+ */
 export function afterPiece(leaving: Leaving | null, m: Pieced): 'done' | 'next' | 'old' {
   if (leaving === null || !isSame(leaving.place, m.place)) return 'old';
   if (m.at >= leaving.bytes.length) return 'done';
-  // At 0: it began anew. What is said twice is not answered twice.
+  // An offset of 0 means that the follower has started over. A duplicate acknowledgement must not trigger another
+  // chunk.
   if (m.at !== 0 && m.at <= leaving.at) return 'old';
   leaving.at = m.at;
   return 'next';
 }
 
-/** What is here with one more piece; `whole`: all of it, in bytes. */
+/** Adds a chunk to a partial snapshot. `whole` is set once the snapshot is complete. */
 export function withPiece(
   before: Arriving | null,
   { place, at, of, bytes }: Piece,
@@ -125,7 +128,7 @@ function isSame(a: Place, b: Place): boolean {
   return a.index === b.index && a.term === b.term;
 }
 
-/** `3.2`: the third entry, of term 2. */
+/** Formats a log position, for example `3.2` for index 3 in term 2. */
 export function showPlace({ index, term }: Place): string {
   return `${index}.${term}`;
 }

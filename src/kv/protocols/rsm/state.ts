@@ -1,4 +1,4 @@
-/** What every node with such a log knows, whatever its protocol. */
+/** The state that every log-based protocol has. */
 import type { Changing } from './changes.ts';
 import { type Turn, newClients } from './clients.ts';
 import { founders } from './members.ts';
@@ -7,15 +7,15 @@ import type { Arriving } from './snapshots.ts';
 import { newStore } from './store.ts';
 
 export interface LogState extends Changing, Rounds {
-  /** Up to here it holds what the present leader does. */
+  /** The index up to which the log is known to match the current leader's. */
   agreed: number;
   arriving: Arriving | null;
 }
 
-/** What a life begins with. */
+/** The values with which an incarnation starts. */
 export type Life<S extends LogState> = Pick<S, 'config' | 'incarnation' | 'lost' | keyof Turn>;
 
-/** Before anything is read. */
+/** Returns the initial state, before any records are replayed. */
 export function newLogState<S extends LogState>(life: Life<S>) {
   const { config } = life;
   return {

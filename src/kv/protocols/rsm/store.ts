@@ -1,7 +1,7 @@
 /**
- * What the entries of a log make: keys with their values, and of each node what was carried out for it. A command
- * that stands in the log twice is carried out once. Every replica makes the same of the same log. The rules
- * (RS-2, RS-4) are those of docs/internals/raft.md.
+ * The replicated state machine: the key-value store, and a session per node that records its applied updates. A command
+ * that appears twice in the log is applied once, and the same log yields the same state on every replica. The rule
+ * numbers (RS-2, RS-4) refer to docs/internals/raft.md.
  */
 import type { Reader, Writer } from '../../../base/bytes.ts';
 import { readCommand, writeCommand } from '../../codec/command-codec.ts';
@@ -12,32 +12,32 @@ import type { ByteMachine, Config } from '../machine.ts';
 import { BYTES } from '../message-codec.ts';
 import { DONE, failure } from '../results.ts';
 
-/** Longest value that an append may make. */
+/** The maximum length of a value that an append may produce. */
 const MAX_VALUE_BYTES = 64 * 1024 * 1024;
 
-/** A command as an entry carries it. */
+/** A client command as stored in a log entry. */
 export interface Write {
-  /** Who was asked, in which life: that is the session. */
+  /** The incarnation that received the request, which identifies the session. */
   readonly origin: NodeRef;
-  /** Number of the request, unlike any other of that life. */
+  /** The sequence number of the request, unique within that incarnation. */
   readonly id: number;
-  /** Everything up to here is over for the origin: nobody waits for it. */
+  /** The origin no longer waits for any request up to this number. */
   readonly done: number;
   readonly command: Command;
 }
 
-/** What was carried out for one life of a node. */
+/** The deduplication state of one incarnation. */
 interface Session {
   inc: number;
   done: number;
-  /** Numbers above `done`, ascending. */
+  /** The applied sequence numbers above `done`, in ascending order. */
   carriedOut: number[];
 }
 
 export interface Store {
   readonly values: Map<Key, Bytes>;
   readonly sessions: Map<NodeId, Session>;
-  /** State of a machine of somebody's own, until that takes it over; null: there is none. */
+  /** The snapshot of a custom state machine until it has been restored, and otherwise null. */
   readonly state: Bytes | null;
 }
 
@@ -45,7 +45,10 @@ export function newStore(): Store {
   return { values: new Map(), sessions: new Map(), state: null };
 }
 
-/** The answer; undefined: it was carried out before, or belongs to a life that is over (RS-2, RS-4). */
+/**
+ * Applies a write and returns its result. Returns undefined for a duplicate or a write from an earlier incarnation
+ * (RS-2, RS-4).
+ */
 export function apply(
   { values, sessions }: Store,
   { origin, id, done, command }: Write,
@@ -72,11 +75,11 @@ export function apply(
   return result;
 }
 
-/** This number is carried out, and everything up to `done` is over. */
+/** Records that `id` has been applied and that all requests up to `done` are finished. */
 function note(session: Session, id: number, done: number): void {
   const { carriedOut } = session;
   if (done > session.done) session.done = done;
-  // Most come one after the other, and nothing has to be remembered of them.
+  // Most requests arrive in sequence, so they need no individual record.
   if (id === session.done + 1) session.done = id;
   if (carriedOut.length > 0) forgetOver(session);
   if (id <= session.done) return;
@@ -93,13 +96,13 @@ function forgetOver(session: Session): void {
   carriedOut.splice(0, over);
 }
 
-/** A command of somebody's own comes as the value of a `getset`, and its answer as the old value. */
+/** A custom state machine's command is passed as the value of a `getset`, and its result as the old value. */
 function applied(machine: ByteMachine, command: Command): Result {
   if (command.f !== 'getset') return failure('ERR', `this replica serves no "${command.f}"`);
   return answerOf(() => machine.apply(command.value));
 }
 
-/** The answer of somebody's machine. What it throws, it throws everywhere. */
+/** Calls a custom state machine. An exception becomes an error result, which is the same on every replica. */
 export function answerOf(ask: () => Bytes): Result {
   try {
     return { type: 'value', value: ask() };
@@ -112,7 +115,7 @@ export function isSame(a: Write | undefined, b: Write): boolean {
   return a?.id === b.id && a.origin.id === b.origin.id && a.origin.inc === b.origin.inc;
 }
 
-/** It was, or never will be. */
+/** Reports whether the write has been applied or can no longer be. */
 export function isCarriedOut(
   { sessions }: Pick<Store, 'sessions'>,
   { origin, id }: Pick<Write, 'origin' | 'id'>,

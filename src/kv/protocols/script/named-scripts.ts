@@ -1,30 +1,30 @@
 /**
- * Scripts with a name: the shortest counterexamples to a protocol without one of its rules, each once with
- * the rule switched off and once with it. The name stands at the head of the block, in its comment: a letter
- * and a number, or the rule itself (`AB-8`). A block that goes on where another one ended is none.
+ * Named scripts are the shortest counterexamples for a protocol without one of its rules. Each exists once with the
+ * rule disabled and once with it enabled. The name starts the block's comment and is either a letter and a number, or
+ * the rule itself (`AB-8`). A block that continues an earlier one cannot be named.
  *
  *     # G3 (F1, M9), sup ignored. An older blind write …
  *     # G3 with the rule: b is done but not readable …
  */
 
 export interface NamedScript {
-  /** `G3`, `M12`, `F5`. */
+  /** The name, such as `G3`, `M12` or `F5`. */
   readonly name: string;
-  /** Other numbers that it goes by: `F1`, `M9`. */
+  /** Its aliases, such as `F1` and `M9`. */
   readonly also: readonly string[];
-  /** Our rules hold; else the rule that it is about is switched off. */
+  /** Whether all rules are enabled. Otherwise the rule that the script demonstrates is disabled. */
   readonly ruled: boolean;
-  /** The comment, in one line. */
+  /** The block's comment, joined into one line. */
   readonly about: string;
   readonly commands: readonly string[];
 }
 
 const HEAD = /^([ACFGMNPRZ]\d+[ab]?|[A-Z]{2}-\d+)(?: \(([^)]*)\))?( with the rules?\b)?/;
 
-/** A world of its own; its transcript may be silent about that. */
+/** Matches the command that starts a new cluster, which may be silent. */
 const BEGINS = /^(?:\. )?nodes /;
 
-/** The named blocks of a file of scripts; the others are left out. */
+/** Parses the named blocks of a script file and skips the others. */
 export function namedScripts(text: string): NamedScript[] {
   return text.split(/\n{2,}/).flatMap((block) => {
     const lines = block.split('\n');
@@ -40,7 +40,7 @@ export function namedScripts(text: string): NamedScript[] {
   });
 }
 
-/** The same without the planted bug, for those that say nothing of how it goes with the rule. */
+/** Removes the injected bug from a script that has no separate variant with the rule enabled. */
 export function withoutBug(script: NamedScript): NamedScript {
   const commands = script.commands.map((line) =>
     BEGINS.test(line) ? line.replace(/ bug=\S+/, '') : line,

@@ -1,8 +1,8 @@
-/** Requests, answers and durations in the words of scripts. */
+/** Parses and formats requests, results and durations in script syntax. */
 import { utf8Bytes, utf8Text } from '../../../base/encodings.ts';
 import type { Bytes, Command, Result } from '../../../base/operation.ts';
 
-/** A value for people: quoted text, cut after 40 characters; `nothing` if absent. */
+/** Formats a value as quoted text, truncated to 40 characters, or as `nothing` if it is absent. */
 export function showValue(value: Bytes | null): string {
   if (value === null) return 'nothing';
   const text = utf8Text(value);
@@ -18,7 +18,7 @@ export function showResult(result: Result): string {
     case 'integer':
       return String(result.value);
     case 'mismatch':
-      return `no: it is ${showValue(result.observed)}`;
+      return `mismatch: found ${showValue(result.observed)}`;
     case 'error':
       return `${result.code} ${result.message}`;
   }
@@ -40,7 +40,7 @@ export function parseCommand(f: string | undefined, args: readonly string[]): Co
     case 'cas':
       return { f, key, expected: a === 'nothing' ? null : bytes(a), value: bytes(b) };
     default:
-      throw new TypeError(`no such operation: ${f}`);
+      throw new TypeError(`Unknown operation: ${f}`);
   }
 }
 
@@ -48,9 +48,9 @@ function bytes(text: string | undefined): Bytes {
   return utf8Bytes(text ?? '');
 }
 
-/** `50ms`, `2s`, `10us` in microseconds. */
+/** Parses a duration such as `50ms`, `2s` or `10us` into microseconds. */
 export function micros(text: string | undefined): number {
   const [, number, unit] = /^(\d+)(us|ms|s)$/.exec(text ?? '') ?? [];
-  if (number === undefined) throw new TypeError(`not a duration: ${text}`);
+  if (number === undefined) throw new TypeError(`Invalid duration: ${text}`);
   return Number(number) * (unit === 's' ? 1_000_000 : unit === 'ms' ? 1000 : 1);
 }

@@ -1,31 +1,33 @@
-/** What a protocol brings to scripts: how its nodes and events are printed, and commands of its own. */
+/** The protocol-specific part of scripts: how nodes and events are printed, and any custom commands. */
 import type { ProtocolEvent } from '../machine.ts';
 import type { ScriptWorld } from './script-world.ts';
 
-/** @typeParam S state of a node */
+/** @typeParam S The state of a node. */
 export interface ScriptWords<S> {
   /**
-   * What a node is like, a line for each thing that may change on its own: its keys, its role, its log. A
-   * transcript shows a line when it changes: `n1 k: V 0 => I 2.0`.
+   * Describes a node with one line per independently changing item, such as a key, its role or a log entry. A
+   * transcript prints a line when it changes: `n1 k: V 0 => I 2.0`.
    */
   lines(s: S): ReadonlyMap<string, string>;
-  /** What a line is before it was ever there; absent: the line is shown as new. */
+  /** The implied previous text of a new line. If it is absent, a new line is printed without one. */
   readonly unseen?: string;
-  /** The command `state`: all of a node in one line, or what it holds of one key. Absent: its `lines`. */
+  /** Formats a node, or one of its keys, for the `state` command. The default joins its `lines`. */
   state?(s: S, key: string | undefined): string;
-  /** An event of the machine behind the node's name: `aborts 2.0`; undefined: a transcript leaves it out. */
+  /**
+   * Formats an event to follow the node's name, as in `aborts 2.0`. Returning undefined omits it from the transcript.
+   */
   event?(event: ProtocolEvent): string | undefined;
-  /** True: drawings of scripts show the event too, as a note. */
+  /** Reports whether diagrams also show the event as a note. */
   noted?(event: ProtocolEvent): boolean;
-  /** Timers that are armed in silence: heartbeats. */
+  /** The timers that transcripts omit, such as heartbeats. */
   readonly quietTimers: readonly string[];
-  /** Kinds of messages that the command `run` does not print: heartbeats again. */
+  /** The message kinds that the `run` command omits, such as heartbeats. */
   readonly quietMessages: readonly string[];
-  /** Which timers go off in the command `run`; absent: all. */
+  /** Selects the timers that fire during the `run` command. By default, all do. */
   runs?(timer: string): boolean;
-  /** Commands of its own, by their first word. They throw a `TypeError` on what they do not understand. */
+  /** The custom commands by name. They throw a `TypeError` on invalid arguments. */
   readonly words?: Readonly<Record<string, ScriptWord>>;
 }
 
-/** Carries out a command; `args` are the words behind its name. */
+/** Executes a script command with its arguments. */
 export type ScriptWord = (world: ScriptWorld, args: readonly string[]) => void;

@@ -1,6 +1,6 @@
 /**
- * The world of a script: a few machines whose messages lie in the network until somebody delivers them,
- * whose timers wait until they are fired, and a transcript of what they do.
+ * The cluster that a script controls. Messages stay in the network until the script delivers them, timers wait until it
+ * fires them, and everything that happens is written to a transcript.
  */
 import { nodeId, nodeName } from '../../../base/node-name.ts';
 import type { NodeId, NodeRef, Result } from '../../../base/operation.ts';
@@ -10,9 +10,9 @@ import type { Config, Effects, Input, ProtocolEvent } from '../machine.ts';
 import { type Protocol, timingOf } from '../protocol.ts';
 import { showResult } from './operation-words.ts';
 
-/** A message under way. */
+/** A message in flight. */
 export interface Flight {
-  /** Unique for the send. */
+  /** The unique id of this send. */
   readonly id: string;
   readonly from: NodeRef;
   readonly to: NodeId;
@@ -24,39 +24,39 @@ export interface Node {
   inc: number;
   state: unknown;
   readonly timers: Map<string, number>;
-  /** The lines that describe it, as they were shown last. */
+  /** The lines that described the node when it was last printed. */
   shown: ReadonlyMap<string, string>;
   up: boolean;
-  /** Nothing that is appended reaches its disk for now. */
+  /** Whether its disk is stalled, so that appended records do not become durable. */
   slow: boolean;
-  /** Its log, and what waits for it: each effect as the way to carry it out. */
+  /** The node's log. Deferred effects are stored as callbacks. */
   readonly disk: Disk<() => void>;
   reborn: boolean;
 }
 
-/** How the nodes of a world are made. */
+/** The configuration of a scripted cluster. */
 export interface Setting {
   readonly protocol: Protocol;
   readonly nodes: number;
   readonly bugs: ReadonlySet<string>;
   readonly options: Config['options'];
   readonly mode?: string;
-  /** False: the script itself restarts a machine that asks to be reborn. */
+  /** Whether a node that asks to reincarnate is restarted automatically rather than by the script. */
   readonly bearsAnew: boolean;
 }
 
-/** Is told what happens, in order. Everything between `began` and `ended` belongs to one step. */
+/** Observes a script's events in order. Everything between `began` and `ended` belongs to one step. */
 export interface ScriptWatcher {
-  /** A node boots, or takes an input; `flight`: the message that it is. */
+  /** Called when a node boots or receives an input. `flight` is the message, if the input is one. */
   began(node: Node, what: 'boot' | Input<unknown, unknown>, flight?: Flight): void;
   sent(flight: Flight): void;
   replied(node: Node, id: number, result: Result): void;
   happened(node: Node, event: ProtocolEvent): void;
   ended(node: Node): void;
-  /** A message is lost. */
+  /** Called when a message is dropped. */
   dropped(flight: Flight): void;
   crashed(node: Node): void;
-  /** An invariant broke for the first time. */
+  /** Called the first time that an invariant is violated. */
   broke(name: string, message: string): void;
 }
 
@@ -64,9 +64,9 @@ export class ScriptWorld {
   nodes: Node[] = [];
   flights: Flight[] = [];
   nowUs = 0;
-  /** What the transcript shows of the command under way. */
+  /** The transcript lines of the current command. */
   lines: string[] = [];
-  /** Links that carry nothing, as `n1>n2`. */
+  /** The links that drop all messages, written as `n1>n2`. */
   readonly cut = new Set<string>();
   #setting: Setting;
   #ghost: unknown;
@@ -75,7 +75,7 @@ export class ScriptWorld {
   readonly #reload: boolean;
   readonly #watcher: ScriptWatcher | undefined;
 
-  /** @param reload saves and loads the state after every step */
+  /** @param reload Whether to save and reload the state after every step. */
   constructor(setting: Setting, reload: boolean, watcher?: ScriptWatcher) {
     this.#setting = setting;
     this.#reload = reload;
@@ -87,7 +87,7 @@ export class ScriptWorld {
     return this.#setting.protocol;
   }
 
-  /** A new world; everything before it is forgotten. */
+  /** Starts a new cluster and discards the previous one. */
   start(setting: Setting): void {
     this.#setting = setting;
     this.#ghost = setting.protocol.machine.ghost.init();
@@ -114,7 +114,7 @@ export class ScriptWorld {
     this.write(node);
   }
 
-  /** Delivers everything that is under way, but those, until nothing else is. */
+  /** Delivers messages until none are in flight other than those in `except`. */
   settle(but: ReadonlySet<Flight> = new Set()): void {
     for (let i = 0; i < 10_000; i++) {
       const next = this.flights.find((flight) => !but.has(flight));
@@ -123,7 +123,7 @@ export class ScriptWorld {
     }
   }
 
-  /** Lets time pass: timers go off in the order in which they are due, and what is sent arrives at once. */
+  /** Advances time, firing timers in order and delivering their messages immediately. */
   run(untilUs: number): void {
     const { runs = () => true, quietMessages } = this.protocol.script;
     const before = new Set(this.flights);
@@ -144,7 +144,7 @@ export class ScriptWorld {
     this.lines = this.lines.filter((line) => !isQuiet(line));
   }
 
-  /** It is down: what it is sent is lost. */
+  /** Crashes a node and drops the messages in flight to it. */
   crash(node: Node): void {
     this.#watcher?.crashed(node);
     node.up = false;
@@ -153,7 +153,7 @@ export class ScriptWorld {
     this.flights = this.flights.filter(({ to }) => to !== nodeId(node.name));
   }
 
-  /** What was appended goes to disk, unless that is slow; what waited for it leaves. */
+  /** Syncs the node's disk unless it is stalled, and performs the effects that were waiting for it. */
   write(node: Node): void {
     if (node.slow || !node.disk.startSync()) return;
     node.disk.finishSync();
@@ -161,7 +161,7 @@ export class ScriptWorld {
     for (const leave of node.disk.release()) leave();
   }
 
-  /** A new life; `keeping`: of the same process, which still has what it held (planted bugs look at it). */
+  /** Starts a new incarnation. With `sameProcess`, the previous state is passed on, which only injected bugs use. */
   restart(node: Node, keeping: boolean): void {
     this.#boot(node, node.inc + 1, keeping ? node.state : undefined);
   }
@@ -179,26 +179,24 @@ export class ScriptWorld {
     };
   }
 
-  /** The node of that name. */
   node(name: string | undefined): Node {
     const node = this.nodes.find((n) => n.name === name);
-    if (node === undefined) throw new TypeError(`no such node: ${name}`);
+    if (node === undefined) throw new TypeError(`Unknown node: ${name}`);
     return node;
   }
 
-  /** Takes a message off the network. */
+  /** Removes a message from the network. */
   take(flight: Flight): Flight {
     this.flights.splice(this.flights.indexOf(flight), 1);
     return flight;
   }
 
-  /** A message is lost. */
   drop(flight: Flight): void {
     this.take(flight);
     this.#watcher?.dropped(flight);
   }
 
-  /** It reaches its receiver, if that is up. */
+  /** Delivers a message if its receiver is up. */
   arrive(flight: Flight): void {
     const { from, to, message } = flight;
     const node = this.node(nodeName(to));
@@ -206,7 +204,7 @@ export class ScriptWorld {
     this.showChanges();
   }
 
-  /** An armed timer goes off; the clock moves to it. */
+  /** Fires an armed timer and advances the clock to its deadline. */
   fire(node: Node, timer: string): void {
     const due = node.timers.get(timer);
     if (due === undefined) throw new TypeError(`${node.name} has no timer ${timer}`);
@@ -215,7 +213,7 @@ export class ScriptWorld {
     this.step(node, { kind: 'timer', timer });
   }
 
-  /** One input to one machine, and what comes of it. */
+  /** Applies one input to a node and performs the resulting effects. */
   step(node: Node, input: Input<unknown, unknown>, flight?: Flight): void {
     const { machine } = this.protocol;
     this.#watcher?.began(node, input, flight);
@@ -226,7 +224,7 @@ export class ScriptWorld {
     else this.write(node);
   }
 
-  /** What is written and what waits for that comes first, as at a host. */
+  /** As in a real host, the log is synced and deferred effects are performed before the new incarnation starts. */
   #rebirth(node: Node): void {
     node.disk.syncAll();
     for (const leave of node.disk.release()) leave();
@@ -237,11 +235,12 @@ export class ScriptWorld {
     const { machine } = this.protocol;
     const bytes = machine.save(node.state);
     node.state = machine.load(bytes, this.#config(node));
-    if (!sameBytes(machine.save(node.state), bytes)) throw new Error('save is not stable');
+    if (!sameBytes(machine.save(node.state), bytes))
+      throw new Error('The saved state changed after it was loaded and saved again');
     const ghost = machine.ghost.save(this.#ghost);
     this.#ghost = machine.ghost.load(ghost);
     if (!sameBytes(machine.ghost.save(this.#ghost), ghost))
-      throw new Error('the ghost is not saved as it is');
+      throw new Error('The saved ghost state changed after it was loaded and saved again');
   }
 
   #print(node: Node, text: string): void {
@@ -260,12 +259,12 @@ export class ScriptWorld {
       reply: (id, result, position = disk.lsn) =>
         after(position, () => {
           this.#watcher?.replied(node, id, result);
-          if (id > 0) this.#print(node, `answers ${id}: ${showResult(result)}`);
+          if (id > 0) this.#print(node, `responds to ${id}: ${showResult(result)}`);
         }),
       append: (record) => disk.append(record),
       checkpoint: (records) => disk.checkpoint(records),
       reborn: () => {
-        if (!node.reborn) this.#print(node, 'asks to be reborn');
+        if (!node.reborn) this.#print(node, 'requests a new incarnation');
         node.reborn = true;
       },
       setTimer: (id, inUs) => {
@@ -284,7 +283,7 @@ export class ScriptWorld {
     };
   }
 
-  /** The same message to several nodes, one after the other, is one line. */
+  /** Consecutive sends of the same message to several nodes share one transcript line. */
   #send(node: Node, to: NodeId, message: unknown): void {
     if (this.cut.has(`${node.name}>${nodeName(to)}`)) return;
     const from = { id: nodeId(node.name) as NodeId, inc: node.inc };
@@ -298,7 +297,7 @@ export class ScriptWorld {
     else this.#print(node, `-> ${nodeName(to)}  ${this.protocol.show(message)}`);
   }
 
-  /** A line for everything about a node that is not as it was shown last. */
+  /** Prints every node line that has changed since it was last printed. */
   showChanges(): void {
     const { script } = this.protocol;
     for (const node of this.nodes) {
@@ -315,7 +314,7 @@ export class ScriptWorld {
     }
   }
 
-  /** A line for every invariant that breaks for the first time. */
+  /** Prints every invariant that is violated for the first time. */
   showBroken(): void {
     const world = {
       nodes: this.nodes.filter((node) => node.up).map((node) => node.state),
@@ -333,7 +332,7 @@ export class ScriptWorld {
     }
   }
 
-  /** A line for every node. */
+  /** Prints the state of every node. */
   show(key: string | undefined): void {
     const { script } = this.protocol;
     for (const node of this.nodes) this.#print(node, node.up ? stateOf(script, node, key) : 'down');

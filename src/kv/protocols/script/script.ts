@@ -1,35 +1,33 @@
 /**
- * Scripts with transcripts, in the manner of etcd/raft: commands, a line of dashes, and under it exactly
- * what the replicas did. Nothing happens that the script does not say: messages lie in the network until
- * they are delivered or dropped, timers wait until they are fired.
+ * Data-driven scripts in the style of etcd/raft: commands, a line of dashes, and a transcript of exactly what the
+ * replicas did. Nothing happens unless the script says so: messages stay in the network until they are delivered or
+ * dropped, and timers wait until they are fired.
  *
- *     nodes 3 [option=value …] [bug=name …]   a new world; everything before it is forgotten. `mode=name`
- *                                             chooses a way of use
- *     nodes 3 membership …                    the same for a protocol that has its data path apart: with the
- *                                             membership that decides by itself
- *     n1 set k a [within 50ms]                a request; its number counts from 1
- *     n1 gone 2                               the client of request 2 leaves
- *     n1 leave                                an admin command of the protocol
- *     deliver INV n1 n2                       the oldest such message arrives (`repeat`: and stays)
- *     deliver all [INV [n1 [n2]]]             all that are under way now, in order; `*` = any
- *     drop INV n1 n2                          it is lost (`drop all …` likewise)
- *     settle                                  deliver until nothing is under way
- *     timer n1 replay k                       an armed timer goes off, the clock moves to it
- *     advance 10ms                            time passes, and nothing else happens
- *     run 500ms                               time passes, timers go off, and what is sent arrives at once
- *     cut n1>n2 [n2>n1 …]                     from now on these links carry nothing; `heal` ends all
- *     disk n1 slow|fast                       its appends stay unwritten until `fast`
- *     crash n1                                it is down: what it is sent is lost; `restart` ends that
- *     restart n1 [keeping]                    its memory is lost, its incarnation grows; `keeping`: its
- *                                             process lives on, and only its incarnation is new
- *     state [k]                               what every node holds
+ *     nodes 3 [option=value …] [bug=name …]   start a new cluster; `mode=name` selects a mode
+ *     nodes 3 membership …                    the same with the real membership service, for a protocol
+ *                                             that has a separate data path
+ *     n1 set k a [within 50ms]                send a request; requests are numbered from 1
+ *     n1 gone 2                               disconnect the client of request 2
+ *     n1 leave                                send an admin command of the protocol
+ *     deliver INV n1 n2                       deliver the oldest matching message (`repeat` also keeps it)
+ *     deliver all [INV [n1 [n2]]]             deliver all matching messages in order; `*` matches anything
+ *     drop INV n1 n2                          drop the oldest matching message (or `drop all …`)
+ *     settle                                  deliver messages until none are in flight
+ *     timer n1 replay k                       fire an armed timer and advance the clock to it
+ *     advance 10ms                            advance the clock without firing timers
+ *     run 500ms                               advance the clock, firing timers and delivering their messages
+ *     cut n1>n2 [n2>n1 …]                     drop all further messages on these links, until `heal`
+ *     disk n1 slow|fast                       stall the disk, or let it sync again
+ *     crash n1                                crash the node; messages to it are lost until `restart`
+ *     restart n1 [keeping]                    start a new incarnation with empty memory; with `keeping`,
+ *                                             the process survives
+ *     state [k]                               print the state of every node
  *
- * Protocols bring more commands (`Protocol.script.words`): those of the membership are `beat` and `form`,
- * those of a script that plays the membership `view` and `lease`.
+ * Protocols add their own commands (`Protocol.script.commands`): `beat` and `form` with the membership service, and
+ * `view` and `lease` where the script controls membership.
  *
- * A line that begins with a dot is carried out and leaves no transcript: the way to a situation. Answers,
- * messages, timers, and changes of state are printed in the order in which they happen; a line that begins
- * with `!!` is an invariant that broke.
+ * A line that starts with a dot is executed silently, which is useful for setup. Responses, messages, timers and state
+ * changes are printed in the order in which they occur. A line that starts with `!!` reports an invariant violation.
  */
 import { nodeId, nodeName } from '../../../base/node-name.ts';
 import type { Protocol } from '../protocol.ts';
@@ -44,14 +42,14 @@ export class Script {
   readonly #world: ScriptWorld;
   #requests = 0;
 
-  /** @param reload saves and loads the state after every step */
+  /** @param reload Whether to save and reload the state after every step. */
   constructor(protocol: Protocol, reload = false, watcher?: ScriptWatcher) {
     this.#protocol = protocol;
     const nothing = { nodes: 0, bugs: new Set<string>(), options: {}, bearsAnew: true };
     this.#world = new ScriptWorld({ protocol, ...nothing }, reload, watcher);
   }
 
-  /** Runs one command and returns the lines of its transcript. */
+  /** Runs one command and returns its transcript lines. */
   run(line: string): readonly string[] {
     const world = this.#world;
     world.lines = [];
@@ -65,19 +63,19 @@ export class Script {
     if (nodeId(word) !== undefined) this.#request(world.node(word), args);
     else if (command !== undefined) command(args);
     else if (own !== undefined) own(world, args);
-    else throw new TypeError(`no such command: ${line}`);
+    else throw new TypeError(`Unknown script command: ${line}`);
     world.showChanges();
     if (silent) world.lines = [];
     world.showBroken();
     return world.lines;
   }
 
-  /** State of a node, for tests that ask more than a transcript shows. */
+  /** Returns a node's state, for tests that check more than the transcript shows. */
   state(name: string): unknown {
     return this.#world.node(name).state;
   }
 
-  /** Messages under way. */
+  /** The messages in flight. */
   get flights(): readonly Flight[] {
     return this.#world.flights;
   }
@@ -161,7 +159,7 @@ export class Script {
         fits(to, nodeName(f.to)) &&
         fits(key, (f.message as { readonly key?: string }).key ?? ''),
     );
-    if (found.length === 0) throw new TypeError(`nothing under way fits: ${args.join(' ')}`);
+    if (found.length === 0) throw new TypeError(`No in-flight message matches: ${args.join(' ')}`);
     return all ? found : found.slice(0, 1);
   }
 
@@ -171,7 +169,7 @@ export class Script {
   }
 }
 
-/** The whole script with transcripts as they are now. */
+/** Runs a script file and returns it with regenerated transcripts. */
 export function transcribe(protocol: Protocol, text: string, reload = false): string {
   const script = new Script(protocol, reload);
   const blocks = text.trimEnd().split(/\n{2,}/);

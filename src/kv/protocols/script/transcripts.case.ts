@@ -1,13 +1,13 @@
 /**
- * Every script of a protocol does exactly what its transcript says. `HERMES_REWRITE=1` writes the
- * transcripts anew: review the difference as one would review code.
+ * Checks that every script of a protocol reproduces its transcript. `HERMES_REWRITE=1` regenerates the transcripts;
+ * review the diff like any code change.
  */
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import type { Protocol } from '../protocol.ts';
 import { transcribe } from './script.ts';
 
-/** @param folder with a slash at its end */
+/** @param directory The directory of scripts, with a trailing slash. */
 export function transcripts(protocol: Protocol, folder: URL): void {
   const names = readdirSync(folder).filter((name) => name.endsWith('.txt'));
   const define = process.env['HERMES_REWRITE'] === '1' ? writesAnew : keeps;
@@ -17,7 +17,7 @@ export function transcripts(protocol: Protocol, folder: URL): void {
 }
 
 function writesAnew(protocol: Protocol, path: URL): void {
-  test('is written anew', () => {
+  test('is regenerated', () => {
     writeFileSync(path, transcribe(protocol, readFileSync(path, 'utf8')));
   });
 }
@@ -25,15 +25,15 @@ function writesAnew(protocol: Protocol, path: URL): void {
 function keeps(protocol: Protocol, path: URL): void {
   const text = readFileSync(path, 'utf8');
 
-  test('does what its transcript says', () => {
+  test('matches its transcript', () => {
     expect(transcribe(protocol, text)).toBe(text);
   });
 
-  test('does the same when the state is saved and loaded after every step', () => {
+  test('matches its transcript when the state is saved and loaded after every step', () => {
     expect(transcribe(protocol, text, true)).toBe(text);
   });
 
-  test('answers no request twice', () => {
+  test('never responds twice to a request', () => {
     for (const world of text.split(/^\.? ?nodes /m)) {
       const answered = [...world.matchAll(/^n\d+ answers (\d+):/gm)].map(([, id]) => id);
       expect(new Set(answered).size).toBe(answered.length);

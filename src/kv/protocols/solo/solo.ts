@@ -1,6 +1,6 @@
 /**
- * The smallest complete protocol, to begin one of your own from: the first node holds everything, and the
- * others ask it. It never forgets an answer, so it is not for long runs.
+ * The smallest complete protocol, intended as a template. The first node stores everything, and the others forward
+ * requests to it. It never discards its deduplication records, so it is unsuitable for long runs.
  */
 import { readWhole } from '../../codec/compound.ts';
 import { LATIN1, UINT, struct } from '../../codec/forms.ts';
@@ -13,7 +13,7 @@ import type { Protocol } from '../protocol.ts';
 import { loadPlain, savePlain } from '../saved-state.ts';
 import { showResult, showValue } from '../script/operation-words.ts';
 
-/** Request `id` of the life `life` of whoever asks. */
+/** A forwarded request, identified by its `id` and the sender's incarnation (`life`). */
 interface Ask {
   readonly kind: 'ASK';
   readonly life: number;
@@ -28,7 +28,7 @@ interface Told {
 }
 type Message = Ask | Told;
 
-/** What a request did: with it on disk, a restart forgets neither the value nor the answer. */
+/** The log record of a request, from which a restart recovers both the value and the result. */
 interface Record {
   readonly who: string;
   readonly key: Key;
@@ -50,7 +50,7 @@ const HOLDER = 0;
 const AGAIN = 'again';
 const MAX_VALUE_BYTES = 8 * 1024 * 1024;
 
-/** Each request is carried out once, however often it arrives. */
+/** Executes a request at most once, however often it is retransmitted. */
 function serve(s: Solo, who: string, command: Command, out: Effects<Message, Record>): Result {
   const { key } = command;
   const value = s.store.get(key) ?? null;
@@ -74,7 +74,7 @@ function ask(s: Solo, out: Effects<Message, Record>): void {
     out.send(HOLDER, { kind: 'ASK', life: s.life, id, command });
 }
 
-/** Sends again, and gives up what waited long enough. */
+/** Fails expired requests and retransmits the others. */
 function tick(s: Solo, nowUs: number, out: Effects<Message, Record>): void {
   for (const [id, { command, deadlineUs }] of s.open) {
     if (nowUs < deadlineUs) continue;
@@ -95,7 +95,7 @@ function arm(s: Solo, nowUs: number, out: Effects<Message, Record>): void {
 export const solo: Protocol<Solo, Message, Record, never, null> = {
   name: 'solo',
   revision: 1,
-  about: 'n1 holds everything, and the others ask it: the smallest protocol, to learn from',
+  about: 'n1 stores everything and the others forward to it; a minimal example protocol',
   machine: {
     init(config, { incarnation, records }) {
       const s: Solo = {
@@ -113,7 +113,7 @@ export const solo: Protocol<Solo, Message, Record, never, null> = {
       else if (input.kind === 'gone') s.open.delete(input.id);
       else if (input.kind === 'request') {
         const { id, command, deadlineUs } = input;
-        // An answer waits until what it rests on is on disk: no word is needed for that.
+        // Responses wait for the preceding log records by default, so no position is passed.
         if (s.config.self === HOLDER)
           return out.reply(id, serve(s, `${HOLDER}/${s.life}/${id}`, command, out));
         s.open.set(id, { command, deadlineUs });
@@ -153,7 +153,7 @@ export const solo: Protocol<Solo, Message, Record, never, null> = {
     encode: (record, w) => RECORD.write(w, record),
     decode: (r) => readWhole(r, RECORD.read),
   },
-  timing: { retransmitUs: { us: 100_000, about: 'until n1 is asked again' } },
+  timing: { retransmitUs: { us: 100_000, about: 'time before a request to n1 is retransmitted' } },
   options: {},
   operations: ['read', 'write', 'cas', 'add', 'getset', 'append', 'delete'],
   modes: [LINEARIZABLE],

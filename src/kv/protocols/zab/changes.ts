@@ -1,4 +1,4 @@
-/** Members that come and go (ZB-17). Whoever follows without a vote only listens, and needs no entry for that. */
+/** Reconfiguration in ZAB (ZB-17). A non-voting follower is an observer and needs no configuration entry. */
 import type { Members } from '../rsm/members.ts';
 import { isVoter } from '../rsm/members.ts';
 import { ChangesOf } from '../rsm/changes.ts';
@@ -7,9 +7,9 @@ import { look } from './looking.ts';
 import type { ZabState } from './state.ts';
 
 export const CHANGES = new ChangesOf<ZabState>({
-  // All that lies before its own epoch is committed once it serves.
+  // A serving leader has already committed everything from earlier epochs.
   isSettled: ({ changed, commit, members }) => changed <= commit && members.next === null,
-  // They come and follow by themselves.
+  // New nodes connect and start following by themselves.
   teach() {},
   change,
 });
@@ -18,7 +18,7 @@ function change(s: ZabState, members: Members): void {
   propose(s, [{ term: s.era as number, members }]);
 }
 
-/** As leader: a change is committed, or a new leader finds one that is. */
+/** Continues a reconfiguration once the leader knows that its entry is committed. */
 export function settleChange(s: ZabState): void {
   const { members, changed, commit, config, leader } = s;
   if (leader !== config.self || changed > commit || changed === s.settled) return;

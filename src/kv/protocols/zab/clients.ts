@@ -1,4 +1,4 @@
-/** What a leader does for clients, of its own and of others (ZB-10, ZB-16). */
+/** The leader's handling of local and forwarded client requests (ZB-10, ZB-16). */
 import { ClientsOf, tell } from '../rsm/clients.ts';
 import { takeWrites } from '../rsm/member-log.ts';
 import { reached } from '../rsm/members.ts';
@@ -9,7 +9,7 @@ import type { ZabState } from './state.ts';
 export const CLIENTS = new ClientsOf<ZabState>({
   take: (s, writes, again) => takeWrites(s, writes, again, s.era as number, propose),
 
-  /** ZB-16: in mode `sync` nobody makes sure that this node leads still, as with ZooKeeper's. */
+  /** ZB-16: in `sync` mode, as with ZooKeeper's sync, the leader does not confirm that it is still the leader. */
   confirm(s, to, question) {
     const { config, commit: index } = s;
     if (config.mode === 'sync' || config.bugs.has('sync-without-quorum'))
@@ -19,7 +19,10 @@ export const CLIENTS = new ClientsOf<ZabState>({
   },
 });
 
-/** A majority answered a round: when that was sent, this node led. */
+/**
+ * Releases the reads whose heartbeat round a majority has acknowledged, which proves leadership at the time it was
+ * sent.
+ */
 export function onConfirmed(s: ZabState): void {
   answerConfirmed(s, (of) => reached(s.members, of));
 }

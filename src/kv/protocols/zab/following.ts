@@ -1,4 +1,4 @@
-/** Following a leader: its epoch, its history, its proposals (ZB-4, ZB-7, ZB-9, ZB-11, ZB-13). */
+/** The follower role in the discovery, synchronization and broadcast phases (ZB-4, ZB-7, ZB-9, ZB-11, ZB-13). */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import { lastIndex, placeAt, positionOf } from '../rsm/log.ts';
 import { takeEntries } from '../rsm/member-log.ts';
@@ -24,13 +24,15 @@ function sessionOf({ incarnation, follows }: ZabState): Session {
   return { life: incarnation, number: follows };
 }
 
-/** Each heartbeat: whoever is not heard is left; who may not have heard this node is asked again. */
+/**
+ * Runs on every heartbeat. It abandons a silent leader, and otherwise repeats FOLLOW until synchronization is complete.
+ */
 export function waitForLeader(s: ZabState): void {
   if (s.nowUs - s.heardUs >= s.config.timing.electionUs) look(s);
   else if (s.leader === null) ask(s);
 }
 
-/** False: it belongs to another time, or to nobody that this node follows. */
+/** Records a message from the leader. Returns false if it is from another node or an earlier session. */
 function hears(s: ZabState, from: NodeRef, m: Session): boolean {
   const { chief, role, incarnation, follows } = s;
   if (role !== 'following' || chief !== from.id) return false;
@@ -39,7 +41,7 @@ function hears(s: ZabState, from: NodeRef, m: Session): boolean {
   return true;
 }
 
-/** ZB-4: nobody is followed in an earlier epoch any more. */
+/** ZB-4: handles NEWEPOCH by promising not to follow any leader of an earlier epoch. */
 export function onEra(s: ZabState, from: NodeRef, m: Era): void {
   const { epoch } = m;
   if (!hears(s, from, m) || epoch < s.promised) return;
@@ -49,7 +51,8 @@ export function onEra(s: ZabState, from: NodeRef, m: Era): void {
     s.promiseLsn = s.out.append({ kind: 'promised', epoch });
     if (s.config.bugs.has('epoch-first')) takeEpoch(s, epoch);
   }
-  // Two may have chosen one epoch: it is that of whom this node agreed to it for.
+  // Two leaders may have chosen the same epoch. The acknowledgement counts only for the one that this node promised it
+  // to.
   const counts = s.promisedTo?.id === from.id && s.promisedTo.life === from.inc;
   const history = { of, last: placeAt(s, lastIndex(s)), counts };
   const after = Math.max(s.promiseLsn, positionOf(s, lastIndex(s)));
@@ -61,7 +64,7 @@ function takeEpoch(s: ZabState, epoch: number): void {
   s.epochLsn = s.out.append({ kind: 'epoch', epoch });
 }
 
-/** ZB-7: the whole history is on disk here, and only now the epoch that it belongs to. */
+/** ZB-7: adopts the new epoch, which is persisted only after the leader's whole history. */
 export function onNewLeader(s: ZabState, from: NodeRef, m: NewLeader): void {
   const { epoch } = m;
   if (!hears(s, from, m) || epoch !== s.promised) return;
@@ -70,7 +73,7 @@ export function onNewLeader(s: ZabState, from: NodeRef, m: NewLeader): void {
   s.out.send(from.id, { kind: 'READY', ...sessionOf(s), epoch }, after);
 }
 
-/** ZB-11 (ZB-9, ZB-13). What the leader has is taken from where the histories part. */
+/** ZB-11 (ZB-9, ZB-13): accepts the leader's proposals from the point where the two histories diverge. */
 export function onPropose(s: ZabState, from: NodeRef, m: Propose): void {
   const { epoch, before, round } = m;
   if (!hears(s, from, m) || epoch !== s.promised) return;

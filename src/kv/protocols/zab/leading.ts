@@ -1,6 +1,6 @@
 /**
- * Leading: an epoch that nobody used, a history that a majority has, and only then requests (ZB-3, ZB-5, ZB-6, ZB-8,
- * ZB-10, ZB-12).
+ * The leader role: establish a new epoch, synchronize a majority with its history, and only then serve requests (ZB-3,
+ * ZB-5, ZB-6, ZB-8, ZB-10, ZB-12).
  */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import { type LogEntry, isAwaited, lastIndex } from '../rsm/log.ts';
@@ -27,10 +27,10 @@ export function lead(s: ZabState): void {
   chooseEra(s);
 }
 
-/** Somebody wants to follow, or asks once more. */
+/** Handles a new or retransmitted request to follow this leader. */
 export function onFollow(s: ZabState, { id }: NodeRef, m: Follow): void {
   if (s.role !== 'leading') return;
-  // It agreed to a later epoch for somebody who came to nothing.
+  // The follower has promised a later epoch to a candidate that failed, so a new election is needed.
   if (s.era !== null && m.promised > s.era) return look(s);
   const { life, number, promised } = m;
   const known = s.peers.get(id);
@@ -41,7 +41,7 @@ export function onFollow(s: ZabState, { id }: NodeRef, m: Follow): void {
   else sendEra(s, id);
 }
 
-/** ZB-3: higher than all that a majority ever agreed to. */
+/** ZB-3: chooses an epoch higher than any that a majority has promised. */
 function chooseEra(s: ZabState): void {
   const { self } = s.config;
   if (s.era !== null || !isMajority(s.members, (id) => id === self || s.peers.has(id))) return;
@@ -57,7 +57,7 @@ function sendEra({ era: epoch, peers, out }: ZabState, id: NodeId): void {
   if (epoch !== null) out.send(id, { kind: 'EPOCH', ...session, epoch }, 0);
 }
 
-/** Undefined: it is no answer to this leader, in this time. */
+/** Records a response from a follower. Returns undefined if it belongs to another epoch or session. */
 function heard(
   s: ZabState,
   id: NodeId,
@@ -74,7 +74,8 @@ export function onEraOk(s: ZabState, { id }: NodeRef, m: EraOk): void {
   const peer = heard(s, id, m);
   if (peer === undefined) return;
   const { of: epoch, last, counts } = m;
-  // ZB-5: with a majority behind it, it has all that was ever committed, and goes on.
+  // ZB-5: a better history restarts the election, unless a majority already backs this node, which then has every
+  // committed entry.
   if (!s.chosen && isBetter(s, { epoch, last, id: -1 }, ownVote(s))) return look(s);
   if (peer.phase !== 'asks') return;
   Object.assign(peer, { phase: 'known', counts, next: Math.min(last.index, lastIndex(s)) + 1 });
@@ -82,7 +83,7 @@ export function onEraOk(s: ZabState, { id }: NodeRef, m: EraOk): void {
   else beginSynchronising(s);
 }
 
-/** ZB-6: a majority agreed to the epoch for this leader: its history becomes that of all. */
+/** ZB-6: starts the synchronization phase once a majority has acknowledged the epoch for this leader. */
 export function beginSynchronising(s: ZabState): void {
   const { era, peers, config } = s;
   if (s.role !== 'leading' || s.chosen || era === null || s.promiseLsn > s.durableLsn) return;
@@ -93,7 +94,7 @@ export function beginSynchronising(s: ZabState): void {
   for (const [id, peer] of peers) if (peer.phase === 'known') synchronise(s, id, peer);
 }
 
-/** What it lacks, or a question whether it lacks anything. */
+/** Sends a follower its missing entries, or a heartbeat that checks whether any are missing. */
 function synchronise(s: ZabState, id: NodeId, peer: Follower): void {
   if (peer.next > lastIndex(s)) send(s, id, peer, 'BEAT');
   else replicate(s, id, peer);
@@ -105,7 +106,7 @@ function replicate(s: ZabState, id: NodeId, peer: Follower): void {
   sendLacking(s, id, peer, all);
 }
 
-/** ZB-9: `up` tells a follower that it may serve. */
+/** Builds the header of a message to a follower. ZB-9: `up` tells it that it may serve requests. */
 function sign(s: ZabState, { session, phase }: Follower) {
   const { era, commit, round, leader } = s;
   const up = leader !== null && phase === 'ready';
@@ -117,7 +118,7 @@ function send(s: ZabState, id: NodeId, peer: Follower, kind: 'COMMIT' | 'BEAT'):
   s.out.send(id, { kind, ...sign(s, peer), before, entries: [] }, 0);
 }
 
-/** A follower has entries, or says where its history parts from this one. */
+/** Handles a follower's acknowledgement, or its report of where the two histories diverge. */
 export function onAck(s: ZabState, { id }: NodeRef, m: Ack): void {
   const peer = heard(s, id, m);
   if (peer === undefined || !s.chosen) return;
@@ -150,7 +151,7 @@ export function onReady(s: ZabState, { id }: NodeRef, m: Ready): void {
   send(s, id, peer, 'COMMIT');
 }
 
-/** ZB-8: a majority has the whole history, which is thereby committed. From now on it serves. */
+/** ZB-8: once a majority has the whole history, it is committed and the leader starts serving. */
 export function establish(s: ZabState): void {
   const { config, peers, epochLsn, durableLsn, chosen, begin } = s;
   if (!chosen || s.leader !== null) return;
@@ -163,14 +164,14 @@ export function establish(s: ZabState): void {
   for (const [id, peer] of peers) if (peer.phase === 'ready') send(s, id, peer, 'COMMIT');
 }
 
-/** ZB-10: into the own history and to all that have begun to take it over, at the same time. */
+/** ZB-10: appends entries to the local history and sends them in parallel to all followers past discovery. */
 export function propose(s: ZabState, entries: readonly LogEntry[]): void {
   for (const entry of entries) keep(s, lastIndex(s) + 1, entry);
   for (const [id, peer] of s.peers) if (peer.phase !== 'asks') replicate(s, id, peer);
   advance(s);
 }
 
-/** ZB-12: what a majority has on disk. Who has not taken over the epoch does not count. */
+/** ZB-12: commits what is durable on a majority, counting only followers that have adopted the epoch. */
 export function advance(s: ZabState): void {
   const { self, bugs } = s.config;
   if (s.role !== 'leading' || s.leader === null) return;
@@ -183,12 +184,12 @@ export function advance(s: ZabState): void {
   if (index <= s.commit) return;
   const after = s.commit;
   commitTo(s, index);
-  // Whoever was asked waits for it; the others hear of it with what comes next.
+  // Notify followers whose clients wait for these entries. The others learn of them from the next message.
   for (const [id, peer] of s.peers)
     if (peer.next > lastIndex(s) && isAwaited(s, after, id)) send(s, id, peer, 'COMMIT');
 }
 
-/** A new round to all that follow. Returns its number. */
+/** Starts a new heartbeat round and returns its number. */
 export function beat(s: ZabState): number {
   s.round++;
   s.rounds.push([s.round, s.nowUs]);
@@ -196,7 +197,7 @@ export function beat(s: ZabState): number {
   return s.round;
 }
 
-/** Each heartbeat. ZB-15: without a majority it leads nobody. */
+/** Runs on every heartbeat. ZB-15: a leader that has lost its majority starts a new election. */
 export function keepLeading(s: ZabState): void {
   const isLate = s.nowUs - s.sinceUs >= s.config.timing.electionUs;
   if (isLate && !isMajority(s.members, (id) => isHeard(s, id))) return look(s);

@@ -1,4 +1,4 @@
-/** What of the history of a node is carried out, and written down in its place (ZB-13). */
+/** Applies a node's history and compacts it into snapshots (ZB-13). */
 import { struct } from '../../codec/forms.ts';
 import { type Place, carryOutTo, takeState } from '../rsm/log.ts';
 import { compact, findMembers, membersAt } from '../rsm/member-log.ts';
@@ -13,7 +13,7 @@ export function commitTo(s: ZabState, index: number): void {
   if (compact(s)) writeAll(s);
 }
 
-/** The state as it is, and who the members are, unless they are those of the start. */
+/** Builds a snapshot of the current state, including the configuration unless it is the initial one. */
 export function snapshotOf(s: ZabState): Snapshot {
   const members = membersAt(s, s.commit);
   return snapshotWith(s, (w) => {
@@ -29,7 +29,7 @@ function writeAll(s: ZabState): void {
   writeDown<ZabRecord>(s, snapshotOf(s), agreed, { kind: 'epoch', epoch });
 }
 
-/** The state of the leader takes the place of the own one. False: these bytes are none. */
+/** Replaces the local state with the leader's snapshot. Returns false if the bytes are invalid. */
 export function install(s: ZabState, place: Place, bytes: Uint8Array): boolean {
   const state = stateOf(bytes, AT_BASE.read);
   if (state === undefined) return false;

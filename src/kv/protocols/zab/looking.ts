@@ -1,4 +1,4 @@
-/** Whoever has the longest history of the latest epoch shall lead (ZB-1, ZB-2, ZB-14, ZB-15). */
+/** Leader election, which prefers the longest history of the latest epoch (ZB-1, ZB-2, ZB-14, ZB-15). */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import { lastIndex, placeAt } from '../rsm/log.ts';
 import { membersAt } from '../rsm/member-log.ts';
@@ -8,7 +8,7 @@ import type { ZabState } from './state.ts';
 
 export const HEARTBEAT = 'heartbeat';
 
-/** ZB-15: there is no leader, or none that is heard. */
+/** ZB-15: enters the LOOKING state and starts a new election round. */
 export function look(s: ZabState): void {
   const { out, config } = s;
   if (s.role === 'leading' && s.leader !== null && out.quiet !== true)
@@ -38,7 +38,7 @@ export function ownVote(s: ZabState): Vote {
   return { epoch: s.epoch, last: placeAt(s, lastIndex(s)), id: s.config.self };
 }
 
-/** Does `a` speak for a better leader than `b`? */
+/** Reports whether vote `a` is for a better leader than vote `b`. */
 export function isBetter(s: ZabState, a: Vote, b: Vote): boolean {
   if (s.config.bugs.has('worse-history-leads')) return a.id > b.id;
   const order = [
@@ -50,13 +50,15 @@ export function isBetter(s: ZabState, a: Vote, b: Vote): boolean {
   return (order.find((difference) => difference !== 0) ?? 0) > 0;
 }
 
-/** Whoever is removed by an entry that is not committed may be the only one who has it, and is still needed. */
+/** A node removed by an uncommitted entry may be the only one that has the entry, so it still votes. */
 function hasVote(s: ZabState): boolean {
   const { self } = s.config;
   return isVoter(s.members, self) || isVoter(membersAt(s, s.commit), self);
 }
 
-/** To all that it knows of, and whom it votes for. Who has no vote belongs to no search, and only asks who leads. */
+/**
+ * Sends this node's vote to all known nodes and to its candidate. A non-voter uses round 0, which only asks who leads.
+ */
 function sendNotes(s: ZabState): void {
   const { self, members } = s.config;
   const note: Note = { kind: 'NOTE', search: hasVote(s) ? s.search : 0, vote: s.vote };
@@ -64,11 +66,11 @@ function sendNotes(s: ZabState): void {
   for (const id of all) if (id !== self) s.out.send(id, note, 0);
 }
 
-/** ZB-1: everybody comes to vote for the best that anybody knows. */
+/** ZB-1: handles an election notification. All nodes converge on the best known vote. */
 export function onNote(s: ZabState, { id }: NodeRef, m: Note): void {
   if (s.chief === id && isNoLeader(s, m)) return look(s);
   if (s.role !== 'looking') return name(s, id);
-  // Whoever is behind hears of it with the next heartbeat.
+  // A node in an earlier round catches up with the next heartbeat.
   if (m.search < s.search || !hasVote(s)) return;
   if (m.search > s.search) beginSearch(s, m.search);
   s.votes.set(id, m.vote.id);
@@ -80,14 +82,17 @@ export function onNote(s: ZabState, { id }: NodeRef, m: Note): void {
 }
 
 /**
- * Does whom it follows look for a leader itself? ZB-17: yes, if it has no vote any more. ZB-5: with a worse history it
- * gives up as often as it is followed.
+ * Reports whether the followed node cannot become leader, because it is no longer a voter (ZB-17) or because its worse
+ * history would make it give up every time (ZB-5).
  */
 function isNoLeader(s: ZabState, { search, vote }: Note): boolean {
   return search === 0 || (s.leader === null && isBetter(s, { ...ownVote(s), id: -1 }, vote));
 }
 
-/** ZB-14: somebody comes late. Of a leader who is silent nothing is said, or two would send each other to the dead. */
+/**
+ * ZB-14: tells a latecomer who leads. A silent leader is not named, or two nodes could keep referring each other to a
+ * dead one.
+ */
 function name(s: ZabState, to: NodeId): void {
   const { role, config, leader, heardUs, nowUs, out } = s;
   const isHeard = leader !== null && nowUs - heardUs < config.timing.electionUs / 2;
@@ -95,7 +100,7 @@ function name(s: ZabState, to: NodeId): void {
   else if (isHeard) out.send(to, { kind: 'NAMED', leader }, 0);
 }
 
-/** Somebody follows this node already, and waits. */
+/** Counts a node that is already waiting to follow this one as a vote for it. */
 export function onWanted(s: ZabState, id: NodeId): void {
   const { self } = s.config;
   if (!hasVote(s)) return;
@@ -103,7 +108,7 @@ export function onWanted(s: ZabState, id: NodeId): void {
   s.votes.set(id, self);
 }
 
-/** ZB-2: true when a majority has named the same node for two heartbeats. */
+/** ZB-2: returns true once a majority has voted for the same node for two heartbeats. */
 export function hasAgreed(s: ZabState): boolean {
   const isAgreed = hasVote(s) && isMajority(s.members, (id) => s.votes.get(id) === s.vote.id);
   s.agreedFor = isAgreed ? s.agreedFor + 1 : 0;

@@ -1,6 +1,6 @@
 /**
- * ZAB (Junqueira, Reed and Serafini 2011), as ZooKeeper runs it: an election that prefers the longest history, then an
- * epoch for it, then that history for all, and only then requests. The rules (ZB-1 …) are those of docs/internals/zab.md.
+ * ZAB (Junqueira, Reed and Serafini 2011) as ZooKeeper implements it: election, discovery, synchronization and then
+ * broadcast. The rule numbers (ZB-1 …) refer to docs/internals/zab.md.
  */
 import { recallState } from '../rsm/log.ts';
 import { logMachine } from '../rsm/machine.ts';
@@ -43,7 +43,7 @@ export const zabMachine = logMachine<ZabState, ZabMessage, ZabRecord>({
   clients: CLIENTS,
   changes: CHANGES,
   members: (s) => membersAt(s, s.commit),
-  // Requests go out again for a new leader alone.
+  // The term is constant so that pending requests are resent only when the leader changes.
   termOf: () => 0,
   receive(s, from, m) {
     switch (m.kind) {
@@ -95,7 +95,7 @@ export const zabMachine = logMachine<ZabState, ZabMessage, ZabRecord>({
   isMajority: holdsMajority,
 });
 
-/** Whoever leads is one among several until a majority has its history. */
+/** A prospective leader is reported as a candidate until a majority has its history. */
 const ROLES = {
   established: 'leader',
   leading: 'candidate',
@@ -103,7 +103,7 @@ const ROLES = {
   looking: 'looking',
 } as const;
 
-/** As the paper calls them. */
+/** Returns the current phase, named as in the paper. */
 function phaseOf({ role, leader, chosen, era, promisedTo, chief }: ZabState): string {
   if (role === 'looking') return 'election';
   if (leader !== null) return 'broadcast';

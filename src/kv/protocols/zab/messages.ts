@@ -1,4 +1,4 @@
-/** What nodes of ZAB say to each other and write down, in words and in bytes. */
+/** The messages and log records of ZAB, with their text and binary formats. */
 import type { Writer } from '../../../base/bytes.ts';
 import { BOOL, type Form, UINT, list, struct } from '../../codec/forms.ts';
 import { nodeName } from '../../../base/node-name.ts';
@@ -23,48 +23,51 @@ import {
   showPlace,
 } from '../rsm/snapshots.ts';
 
-/** Who should lead, and the history that speaks for it: the epoch that it belongs to, and its last entry. */
+/** A vote for node `id`, with the epoch and last entry of that node's history. */
 export interface Vote {
   readonly epoch: number;
   readonly last: Place;
   readonly id: NodeId;
 }
 
-/** One time that a node follows a leader: what either says belongs to that time alone. */
+/** Identifies one attempt to follow a leader. Messages from other sessions are ignored. */
 export interface Session {
   readonly life: number;
   readonly number: number;
 }
 
-/** I look for a leader, and vote for this one. */
+/** An election notification, which carries the sender's round and vote. */
 export interface Note {
   readonly kind: 'NOTE';
   readonly search: number;
   readonly vote: Vote;
 }
-/** There is one. */
+/** Tells a node in the LOOKING state who the leader is. */
 export interface Named {
   readonly kind: 'NAMED';
   readonly leader: NodeId;
 }
-/** Will you lead me? */
+/** Asks to follow the receiver (CEPOCH in the paper). */
 export type Follow = Session & { readonly kind: 'FOLLOW'; readonly promised: number };
 interface OfEpoch extends Session {
   readonly epoch: number;
 }
-/** Follow me in this epoch, and nobody in an earlier one. */
+/** Proposes a new epoch (NEWEPOCH in the paper). */
 export type Era = OfEpoch & { readonly kind: 'EPOCH' };
-/** I will. This is my history: its epoch, its last entry. `counts`: I agreed to it for you. */
+/**
+ * Acknowledges an epoch and reports the follower's history (ACK-E). `counts` is set if the promise was made to this
+ * leader.
+ */
 export type EraOk = OfEpoch & {
   readonly kind: 'EPOCHOK';
   readonly of: number;
   readonly last: Place;
   readonly counts: boolean;
 };
-/** You have my history: from now on it is yours. */
+/** Tells a synchronized follower to adopt the epoch. */
 export type NewLeader = OfEpoch & { readonly kind: 'NEWLEADER' };
 export type Ready = OfEpoch & { readonly kind: 'READY' };
-/** `COMMIT` and `BEAT` have no entries. `up`: the leader serves. */
+/** `COMMIT` and `BEAT` carry no entries. `up` is set once the leader is serving. */
 export type Propose = OfEpoch &
   Batch & {
     readonly kind: 'PROPOSE' | 'COMMIT' | 'BEAT';
@@ -90,7 +93,7 @@ export type ZabMessage =
 
 export type ZabRecord =
   | { readonly kind: 'promised' | 'epoch'; readonly epoch: number }
-  /** What stood at an index, and behind it, in another epoch, is gone. */
+  /** An entry record truncates a conflicting entry at its index and all later entries. */
   | LogRecord;
 
 export function showZabMessage(m: ZabMessage): string {
@@ -122,7 +125,7 @@ export function showZabMessage(m: ZabMessage): string {
   }
 }
 
-/** Entries of one message. */
+/** The maximum number of entries in one message. */
 const MOST = 100_000;
 
 const SESSION = { life: UINT, number: UINT };

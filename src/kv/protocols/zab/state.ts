@@ -1,4 +1,4 @@
-/** What a node of ZAB knows: its history, whom it follows, and who follows it. */
+/** The state of a ZAB node: its history, its leader and its followers. */
 import type { NodeId } from '../../../base/operation.ts';
 import type { Config, Effects } from '../machine.ts';
 import type { MemberLog } from '../rsm/member-log.ts';
@@ -7,14 +7,17 @@ import { type Life, type LogState, newLogState } from '../rsm/state.ts';
 import type { Session, Vote, ZabMessage, ZabRecord } from './messages.ts';
 import type { ZabTiming } from './timing.ts';
 
-/** A node that follows this one. */
+/** The leader's state for one follower. */
 export interface Follower extends Peer {
   readonly session: Session;
-  /** Last epoch that it agreed to follow in. */
+  /** The last epoch that the follower promised (its accepted epoch). */
   readonly promised: number;
-  /** `asks`: it wants to. `known`: so is its history. `ready`: it has that of the leader, and the epoch too. */
+  /**
+   * In `asks`, it has asked to follow. In `known`, it has reported its history. In `ready`, it has the leader's history
+   * and epoch.
+   */
   phase: 'asks' | 'known' | 'ready';
-  /** It agreed to this epoch for this leader, and for no other. */
+  /** Whether it promised this epoch to this leader rather than another. */
   counts: boolean;
 }
 
@@ -22,39 +25,39 @@ export interface ZabState extends MemberLog, LogState {
   readonly config: Config<ZabTiming>;
   out: Effects<ZabMessage, ZabRecord>;
 
-  /** Last epoch that it agreed to follow in, to whom, and the position of the record that says so. */
+  /** The accepted epoch, the leader to which it was promised, and the log position of its record. */
   promised: number;
   promisedTo: { readonly id: NodeId; readonly life: number } | null;
   promiseLsn: number;
-  /** The epoch whose history this is, and the position of the record that says so. */
+  /** The current epoch, to which the history belongs, and the log position of its record. */
   epoch: number;
   epochLsn: number;
 
   role: 'looking' | 'following' | 'leading';
-  /** Who serves as leader, and takes requests. */
+  /** The established leader, which accepts requests. */
   leader: NodeId | null;
 
-  /** Looking: the search goes by rounds, so that votes for the dead end; by node whom it votes for. */
+  /** While looking: the election round, which expires votes for dead nodes, this node's vote, and each node's vote. */
   search: number;
   vote: Vote;
   votes: Map<NodeId, NodeId>;
-  /** Heartbeats since a majority has agreed. */
+  /** The number of consecutive heartbeats for which a majority has agreed. */
   agreedFor: number;
 
-  /** Following: whom, and which time that is. */
+  /** While following: the prospective or established leader, and the session number. */
   chief: NodeId | null;
   follows: number;
   heardUs: number;
 
-  /** Leading: since when, in which epoch (null: not chosen yet), and who follows. */
+  /** While leading: the start time, and the new epoch (null until it is chosen). */
   sinceUs: number;
   era: number | null;
-  /** A majority agreed to the epoch for this leader. */
+  /** Whether a majority has promised the epoch to this leader. */
   chosen: boolean;
-  /** End of the history that everybody must have before anything is served. */
+  /** The end of the initial history, which a majority must have before requests are served. */
   begin: number;
   peers: Map<NodeId, Follower>;
-  /** The change of members that it has seen through. */
+  /** The index of the last configuration change that this leader has finished processing. */
   settled: number;
 }
 

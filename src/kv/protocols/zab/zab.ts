@@ -1,4 +1,4 @@
-/** ZAB: the protocol of ZooKeeper. */
+/** ZAB, the atomic broadcast protocol of ZooKeeper. */
 import { nodeName } from '../../../base/node-name.ts';
 import type { Protocol } from '../protocol.ts';
 import type { MemberCommand } from '../rsm/changes.ts';
@@ -31,7 +31,7 @@ export const zab: Protocol<ZabState, ZabMessage, ZabRecord, MemberCommand, LogGh
   ...LOG_PROTOCOL,
   name: 'zab',
   revision: 1,
-  about: "ZooKeeper's: a leader whose history all take over before it serves (DSN 2011)",
+  about: "ZooKeeper's protocol: a leader synchronizes its followers before it serves (DSN 2011)",
   machine: zabMachine,
   messages: zabMessages,
   records: zabRecords,
@@ -42,9 +42,10 @@ export const zab: Protocol<ZabState, ZabMessage, ZabRecord, MemberCommand, LogGh
     {
       name: 'sync',
       promises: ['session-guarantees'],
-      about: "ZooKeeper's sync before each read: the leader answers, though it may lead no more",
+      about:
+        "ZooKeeper's sync before each read: the leader responds without confirming its leadership",
     },
-    { ...LOCAL, about: "ZooKeeper's reads: what a node has, which may be old" },
+    { ...LOCAL, about: "ZooKeeper's default reads: the node's local state, which may be stale" },
   ],
   survives: { data: 'disk', clocks: 'free' },
   bugs: ZAB_BUGS,
@@ -69,13 +70,13 @@ export const zab: Protocol<ZabState, ZabMessage, ZabRecord, MemberCommand, LogGh
   },
 };
 
-/** Heartbeats of all nodes after which there is a leader that serves. */
+/** The number of heartbeat rounds after which a leader is established. */
 const ELECTED_AFTER = 6;
 
 function roleOf({ role, leader, chief, era }: ZabState): string {
   if (role === 'looking' || chief === null) {
-    if (role === 'looking') return 'looks for a leader';
-    return leader === null ? 'prepares to lead' : `leads epoch ${era ?? 0}`;
+    if (role === 'looking') return 'looking for a leader';
+    return leader === null ? 'prospective leader' : `leader in epoch ${era ?? 0}`;
   }
-  return `follows ${nodeName(chief)}${leader === null ? ', and has to catch up' : ''}`;
+  return `follows ${nodeName(chief)}${leader === null ? ', synchronizing' : ''}`;
 }

@@ -1,4 +1,4 @@
-/** What a command on a collection is, and what the commands share: their arguments and replies. */
+/** The interface of collection commands, and their shared argument parsers and reply builders. */
 import { latin1Text } from '../../../base/encodings.ts';
 import { int64Of } from '../../../base/int64.ts';
 import { keep } from '../../../base/memory.ts';
@@ -6,29 +6,35 @@ import type { Bytes } from '../../../base/operation.ts';
 import type { Reply, RespVersion } from '../../../harness/wire/resp.ts';
 import type { Entries } from './entries.ts';
 
-/** What a command needs from outside. It travels with an edit, so that every replica makes the same of it. */
+/**
+ * The nondeterministic inputs of a command. They are replicated with the edit so that every replica gets the same
+ * result.
+ */
 export interface Circumstances {
   readonly version: RespVersion;
-  /** Milliseconds since 1970 at the replica that was asked. */
+  /** The Unix time in milliseconds at the replica that received the command. */
   readonly nowMs: number;
-  /** A whole number below 2^32, drawn by chance. */
+  /** A random unsigned 32-bit integer. */
   readonly chance: number;
 }
 
 export interface Action {
-  /** Number of arguments with name and key; negative: at least so many. */
+  /** The number of arguments including the command name and key. A negative value is a minimum, as in Redis. */
   readonly arity: number;
   readonly does: 'reads' | 'adds' | 'removes';
-  /** For `COMMAND DOCS`. */
+  /** The summary that `COMMAND DOCS` returns. */
   readonly summary: string;
-  /** `args` are those behind the key. What it cannot do it refuses before it changes anything. */
+  /**
+   * Executes the command with the arguments that follow the key. It must reject invalid input before it changes
+   * anything.
+   */
   run(entries: Entries, args: readonly Bytes[], circumstances: Circumstances): Reply;
 }
 
-/** By name, in lower case. */
+/** Actions by lower-case command name. */
 export type Actions = Readonly<Record<string, Action>>;
 
-/** Thrown by an action. The message is that of the reply, behind `ERR`. */
+/** The error that an action throws. Its message becomes the text of an `ERR` reply. */
 export class Refusal extends Error {}
 
 export const NIL: Reply = { type: 'null' };
@@ -59,10 +65,10 @@ export function integerOf(arg: Bytes | undefined): bigint {
   return number;
 }
 
-/** With more, the reply might not fit into a frame between replicas. */
+/** A larger reply might not fit into a frame between replicas. */
 const MOST_POPPED = 100_000;
 
-/** How many are to be popped; undefined: it is not said, and one is answered without a list around it. */
+/** Parses the optional count of a pop command. Without a count, the reply is a single element rather than an array. */
 export function countOf(args: readonly Bytes[]): number | undefined {
   if (args.length > 1) throw new Refusal('syntax error');
   if (args[0] === undefined) return undefined;
@@ -72,7 +78,10 @@ export function countOf(args: readonly Bytes[]): number | undefined {
   return Number(count);
 }
 
-/** `start stop`, both included and counted from the end if negative, as `[from, to)` within `count`. */
+/**
+ * Converts inclusive `start stop` indexes, which count from the end if negative, into a range `[from, to)` within
+ * `count`.
+ */
 export function rangeOf(args: readonly Bytes[], count: number): [from: number, to: number] {
   const place = (arg: Bytes | undefined): number => {
     const index = Number(integerOf(arg));
@@ -89,19 +98,19 @@ export function pairsOf(items: readonly Bytes[]): (readonly [Bytes, Bytes])[] {
   ]);
 }
 
-/** Removes so many entries, and returns copies of them. */
+/** Removes `count` entries and returns copies of them. */
 export function cut(entries: Entries, from: number, count: number): Bytes[] {
   const taken = entries.slice(from, from + count).map((entry) => keep(entry));
   entries.splice(from, count);
   return taken;
 }
 
-/** The size of a collection in which each element is `width` entries. */
+/** Defines a command that returns the size of a collection with `width` entries per element. */
 export function counting(summary: string, width = 1): Action {
   return { arity: 2, does: 'reads', summary, run: ({ count }) => integer(count / width) };
 }
 
-/** Whether a name is there: the first of the `width` entries of an element. */
+/** Defines a command that tests whether an element exists, by the first of its `width` entries. */
 export function having(summary: string, width = 1): Action {
   return {
     arity: 3,
@@ -111,7 +120,7 @@ export function having(summary: string, width = 1): Action {
   };
 }
 
-/** Removes elements by their names. */
+/** Defines a command that removes elements by name. */
 export function removing(summary: string, width = 1): Action {
   return {
     arity: -3,

@@ -1,6 +1,6 @@
 /**
- * Lists, sets, hashes, sorted sets and streams. A collection is the value of one key, so a command on it is as atomic as
- * one on a string: a read of the value, or an edit (`edits.ts`).
+ * Lists, sets, hashes, sorted sets and streams. A collection is the value of one key, so its commands are as atomic as
+ * string commands: each is either a read of the value or an edit (`edits.ts`).
  */
 import type { Bytes } from '../../../base/operation.ts';
 import { type Kind, kindOf, WRONG_KIND } from '../../codec/value-kind.ts';
@@ -26,7 +26,7 @@ const BY_KIND: readonly (readonly [Kind, Actions])[] = [
   ['stream', STREAMS],
 ];
 
-/** By name, in lower case. */
+/** The collection commands by lower-case name. */
 export const COLLECTION_COMMANDS: ReadonlyMap<string, CollectionCommand> = new Map(
   BY_KIND.flatMap(([kind, actions]) =>
     Object.entries(actions).map(([name, action]) => [name, { ...action, name, kind }] as const),
@@ -35,12 +35,12 @@ export const COLLECTION_COMMANDS: ReadonlyMap<string, CollectionCommand> = new M
 
 export const WRONG_TYPE: Reply = { type: 'error', code: 'WRONGTYPE', message: WRONG_KIND };
 
-/** The entries of a value; undefined: it is of another kind. */
+/** Returns the entries of a value, or undefined if it has another type. */
 export function entriesOf(kind: Kind, value: Bytes | null): Entries | undefined {
   return value === null || kindOf(value) === kind ? new Entries(kind, value) : undefined;
 }
 
-/** Carries out a command, and returns its reply or its refusal. */
+/** Executes a command and returns its reply, which may be an error. */
 export function carryOut(
   command: CollectionCommand,
   entries: Entries,
@@ -59,10 +59,10 @@ export function carryOut(
   }
 }
 
-/** About a tenth of a second. A replica that is busy for longer is soon taken for dead. */
+/** The work limit of about 100 ms. A replica that is busy for much longer risks being suspected as failed. */
 export const MOST_STEPS = 20_000_000;
 
-/** How many entries a command may look at: members and fields are sought from the start, each by itself. */
+/** Returns an upper bound on the entries that a command examines. Each member or field needs a linear search. */
 export function stepsOf({ kind, count }: Entries, { length }: readonly Bytes[]): number {
   return kind === 'list' || kind === 'stream' ? 0 : length * (count + length);
 }

@@ -24,7 +24,7 @@ function after(edits: readonly Bytes[], value: Bytes | null = null, maxBytes = M
 
 const members = (count: number): string => Array.from({ length: count }, (_, i) => i).join(' ');
 
-test('a row of edits makes what they make one by one, of whatever kinds', () => {
+test('a batch of edits has the same effect as applying them one by one, for any types', () => {
   const lines = 'lpush a,rpush b c,lpop,rpop 5,sadd a,srem a,spop,hset a b,hdel a,zadd 1 a,zpopmin';
   for (let seed = 0; seed < 300; seed++) {
     const draw = random(seed);
@@ -49,12 +49,12 @@ test('edits that change nothing write nothing', () => {
   });
 });
 
-test('IDs of a stream follow the clock, and grow when it goes back', () => {
+test('stream IDs follow the clock and keep increasing when it goes back', () => {
   const { said } = after([7, 7, 3, 9].map((nowMs) => edit('xadd * f v', nowMs)));
   expect(said.map((reply) => reply.slice(4))).toEqual(['7-0', '7-1', '7-2', '9-0']);
 });
 
-test.each(['spop', 'spop 2'])('%s takes any member, and leaves the others', (line) => {
+test.each(['spop', 'spop 2'])('%s removes an arbitrary member and keeps the others', (line) => {
   const { next } = after([edit('sadd a b c d')]);
   const first = new Set<string | undefined>();
   for (let chance = 0; chance < 40; chance++) {
@@ -65,21 +65,21 @@ test.each(['spop', 'spop 2'])('%s takes any member, and leaves the others', (lin
   expect(first.size).toBe(4);
 });
 
-test('a collection grows to its limit and no further, and can still shrink', () => {
+test('a collection cannot grow beyond its limit but can still shrink', () => {
   const { next, said } = after(Array<Bytes>(50).fill(edit('rpush abcdefgh')), null, 200);
   expect(next?.length).toBeLessThanOrEqual(200);
   expect(said.at(-1)).toBe('-ERR a collection holds at most 200 bytes here');
   expect(after([edit('lpop')], next, 200).said).toEqual(['$8\r\nabcdefgh']);
 });
 
-test('what would take long is refused, or left to the next row', () => {
+test('rejects an expensive edit or defers it to the next batch', () => {
   expect(after([edit(`sadd ${members(5000)}`)]).said[0]).toMatch(/^-ERR .* smaller parts$/);
   const large = edit(`sadd ${members(4000)}`);
   expect(after([large, edit('sadd a'), edit('sadd b')]).said).toEqual([':4000', ':1', ':1']);
   expect(after([large, edit(`srem ${members(2000)}`), edit('sadd a')]).said).toHaveLength(2);
 });
 
-test('a value and the replies that made it fit into a frame', () => {
+test('a value and the replies to its edits fit into one frame', () => {
   const pushes = [1, 2].map(() => edit(`rpush${` ${'x'.repeat(78)}`.repeat(50_000)}`));
   const { next, said } = after([edit('lpop 100001'), ...pushes, edit('lpop 100000'), edit('lpop')]);
   expect(said[0]).toBe('-ERR at most 100000 are popped at once here');
@@ -89,7 +89,7 @@ test('a value and the replies that made it fit into a frame', () => {
   expect(interpret([utf8Bytes('rpush'), utf8Bytes('k'), half, half]).kind).toBe('error');
 });
 
-test('no string is taken for a collection', () => {
+test('never mistakes a string for a collection', () => {
   const list = after([edit('rpush a')]).next as Bytes;
   const ask = (...args: (string | Bytes)[]) =>
     interpret(args.map((arg) => (typeof arg === 'string' ? utf8Bytes(arg) : arg)));

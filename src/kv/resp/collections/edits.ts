@@ -1,6 +1,6 @@
 /**
- * Commands that change a collection, as a protocol carries them: the value of an `edit` is a row of them, and its result
- * the row of their replies. Rows are joined by putting one behind the other.
+ * Encodes collection updates for replication. The value of an `edit` command is a batch of edits, and its result is the
+ * batch of their replies. Batches can be merged by concatenating them.
  */
 import { Reader, Writer } from '../../../base/bytes.ts';
 import { keep } from '../../../base/memory.ts';
@@ -19,15 +19,18 @@ import {
 } from './collections.ts';
 import { ENTRY_BYTES, type Entries } from './entries.ts';
 
-/** A row ends when its replies are this long: with the last one and the value they fit into a frame. */
+/**
+ * A batch ends once its replies reach this size, so that they fit into a frame together with the last reply and the
+ * value.
+ */
 const REPLY_BYTES = 512 * 1024;
 
-/** An entry may be this much longer than the argument that it is made of: a score, a sum, an ID. */
+/** The maximum number of bytes by which an entry may exceed its argument, as with a score, a sum or an ID. */
 const SLACK = 20;
 
 interface Edit extends Circumstances {
   readonly command: CollectionCommand;
-  /** Those behind the key. */
+  /** The arguments that follow the key. */
   readonly args: readonly Bytes[];
 }
 
@@ -47,8 +50,8 @@ function readEdit(r: Reader): Edit {
 }
 
 /**
- * Carries out the first edits of a row, at least one, and as many as take little time. `next` is undefined if they
- * change nothing. `maxBytes` bounds what the value may grow to.
+ * Applies the first edits of a batch: at least one, and as many as fit the work limit. `next` is undefined if they
+ * change nothing. `maxBytes` limits the size of the value.
  */
 export function applyEdits(
   row: Bytes,
@@ -62,7 +65,7 @@ export function applyEdits(
   while (r.at < r.end && steps < MOST_STEPS && replies.length < REPLY_BYTES) {
     const edit = readEdit(r);
     const { kind } = edit.command;
-    // What was emptied is gone, and may begin again as another kind.
+    // An emptied collection is deleted, so the key may be recreated with another type.
     if (entries === undefined || entries.count === 0)
       entries = entriesOf(kind, changed === undefined ? value : null);
     const fitting = entries?.kind === kind ? entries : undefined;
@@ -83,7 +86,7 @@ function applyEdit(edit: Edit, entries: Entries, maxBytes: number): Reply {
   return carryOut(command, entries, args, edit);
 }
 
-/** The replies in the result of an `edit`, each in RESP. */
+/** Splits the result of an `edit` into its RESP-encoded replies. */
 export function repliesOf(result: Bytes): Bytes[] {
   const r = new Reader(result);
   const replies: Bytes[] = [];

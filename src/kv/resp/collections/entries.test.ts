@@ -17,7 +17,7 @@ const splice = fc.record({
 
 const hex = (bytes: Bytes): string => Buffer.from(bytes).toString('hex');
 
-test('entries do what an array does, and never change a value that was handed out', () => {
+test('behaves like an array and never mutates a value that it has returned', () => {
   const property = fc.property(fc.array(splice, { maxLength: 40, size: 'max' }), (splices) => {
     let entries = new Entries('list', null);
     const twin: Bytes[] = [];
@@ -42,7 +42,7 @@ test('entries do what an array does, and never change a value that was handed ou
   fc.assert(property, { seed: 1 });
 });
 
-test('the bytes of a collection are stored by replicas: they stay as they are', () => {
+test('keeps the stored byte format of a collection stable', () => {
   const entries = new Entries('hash', null);
   entries.splice(0, 0, [Buffer.from('f'), Buffer.alloc(255, 1)]);
   expect(hex(entries.value() as Bytes)).toBe(

@@ -1,9 +1,9 @@
 /**
- * A collection as a row of byte strings, read and changed in the bytes of its value: nothing is decoded, so that work at
- * either end costs the same however long it is.
+ * A collection as a sequence of byte strings, accessed directly in the bytes of its value. Nothing is decoded, so
+ * operations at either end cost the same for any length.
  *
- * The value: its kind, the number of entries (u32), and each entry between two copies of its length. A length is one
- * byte; from 255 on it is that byte, with a u32 between it and the entry.
+ * The value consists of the type prefix, the number of entries (u32), and each entry between two copies of its length.
+ * A length below 255 is one byte; otherwise it is the byte 255, with a u32 between it and the entry.
  */
 import { readU32, writeU32 } from '../../../base/bytes.ts';
 import { allocate } from '../../../base/memory.ts';
@@ -12,22 +12,22 @@ import { KIND_BYTES, type Kind, writeKind } from '../../codec/value-kind.ts';
 
 const HEAD_BYTES = KIND_BYTES + 4;
 const LONG = 255;
-/** Free bytes at each end of a copy, beside a 64th of its size. */
+/** The spare bytes at each end of a copy, in addition to 1/64 of its size. */
 const SPARE_BYTES = 16;
 
-/** The most bytes that an entry takes beside its own. */
+/** The maximum overhead of an entry, in bytes. */
 export const ENTRY_BYTES = 10;
 
 export class Entries {
   readonly kind: Kind;
   count: number;
-  /** True: `#bytes` is a copy of its own. The value that it was made from is never changed. */
+  /** Whether `#bytes` is a private copy. The original value is never mutated. */
   changed = false;
   #bytes: Uint8Array;
   #start = HEAD_BYTES;
   #end: number;
 
-  /** `value` is of this kind, or absent. */
+  /** `value` must be null or a collection of this type. */
   constructor(kind: Kind, value: Bytes | null) {
     this.kind = kind;
     this.#bytes = value ?? allocate(HEAD_BYTES);
@@ -35,12 +35,12 @@ export class Entries {
     this.count = readU32(this.#bytes, KIND_BYTES);
   }
 
-  /** The length of its value. */
+  /** The size of the encoded value, in bytes. */
   get size(): number {
     return HEAD_BYTES + this.#end - this.#start;
   }
 
-  /** The value after a change; null: it is empty, and so its key is gone. */
+  /** Returns the encoded value after a change, or null if the collection is empty and its key should be deleted. */
   value(): Bytes | null {
     if (this.count === 0) return null;
     const at = this.#start - HEAD_BYTES;
@@ -49,7 +49,7 @@ export class Entries {
     return this.#bytes.subarray(at, this.#end);
   }
 
-  /** Entries `from … to)` as views, which hold until the next change. */
+  /** Returns the entries in `[from, to)` as views, which are valid until the next change. */
   slice(from = 0, to = this.count): Bytes[] {
     const found: Bytes[] = [];
     for (let at = this.#offset(from); found.length < to - from; at = this.#after(at))
@@ -61,13 +61,13 @@ export class Entries {
     return this.#entry(this.#offset(index));
   }
 
-  /** The index of this entry, among every `step`th; −1: none. */
+  /** Returns the index of an entry, considering only every `step`-th one, or −1 if it is absent. */
   indexOf(wanted: Bytes, step = 1): number {
     const bytes = this.#bytes;
     const first = wanted.length < LONG ? 1 : 5;
     for (let index = 0, at = this.#start; index < this.count; index++, at = this.#after(at)) {
       if (index % step !== 0 || this.#length(at) !== wanted.length) continue;
-      // From the end: names mostly begin alike.
+      // Compare from the end, because names often share a prefix.
       let i = wanted.length - 1;
       while (i >= 0 && bytes[at + first + i] === wanted[i]) i--;
       if (i < 0) return index;
@@ -75,7 +75,7 @@ export class Entries {
     return -1;
   }
 
-  /** Puts `added` in the place of so many entries from `index` on. The shorter side moves. */
+  /** Replaces `removed` entries at `index` with `added`, moving whichever side is shorter. */
   splice(index: number, removed: number, added: readonly Bytes[] = []): void {
     if (removed === 0 && added.length === 0) return;
     const before = this.#offset(index) - this.#start;
@@ -102,7 +102,7 @@ export class Entries {
     this.changed = true;
   }
 
-  /** Writes an entry, and returns its end. */
+  /** Writes an entry and returns its end offset. */
   #put(at: number, entry: Bytes): number {
     const bytes = this.#bytes;
     const end = at + spaceFor(entry.length);
@@ -115,7 +115,7 @@ export class Entries {
     return end;
   }
 
-  /** Where an entry begins, sought from the nearer end. */
+  /** Returns the offset of an entry, scanning from the nearer end. */
   #offset(index: number): number {
     const isEarly = index <= this.count / 2;
     let at = isEarly ? this.#start : this.#end;

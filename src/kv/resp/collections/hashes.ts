@@ -1,4 +1,4 @@
-/** Hashes: an entry for each field, and one behind it for its value. */
+/** Hashes are stored as alternating field and value entries. */
 import { latin1Bytes } from '../../../base/encodings.ts';
 import { int64Of } from '../../../base/int64.ts';
 import type { Bytes } from '../../../base/operation.ts';
@@ -34,7 +34,7 @@ export const HASHES: Actions = {
   hincrby: {
     arity: 4,
     does: 'adds',
-    summary: 'Adds a number to the integer in a field of a hash.',
+    summary: 'Increments the integer value of a hash field.',
     run(hash, args) {
       const field = args[0] as Bytes;
       const delta = integerOf(args[1]);
@@ -51,17 +51,17 @@ export const HASHES: Actions = {
   hget: {
     arity: 3,
     does: 'reads',
-    summary: 'Answers the value of a field of a hash.',
+    summary: 'Returns the value of a hash field.',
     run: (hash, [field]) => bulk(get(hash, field as Bytes)),
   },
   hmget: {
     arity: -3,
     does: 'reads',
-    summary: 'Answers the values of fields of a hash.',
+    summary: 'Returns the values of hash fields.',
     run: (hash, fields) => ({ type: 'array', items: fields.map((f) => bulk(get(hash, f))) }),
   },
-  hlen: counting('Counts the fields of a hash.', 2),
-  hexists: having('Answers whether a hash has a field.', 2),
+  hlen: counting('Returns the number of fields in a hash.', 2),
+  hexists: having('Determines whether a field exists in a hash.', 2),
   hgetall: telling('the fields of a hash with their values', (pairs) => ({
     type: 'map',
     entries: pairs.map(([field, value]) => [bulk(field), bulk(value)]),
@@ -71,7 +71,7 @@ export const HASHES: Actions = {
 };
 
 function telling(what: string, tell: (pairs: (readonly [Bytes, Bytes])[]) => Reply): Action {
-  const summary = `Answers ${what}.`;
+  const summary = `Returns ${what}.`;
   return { arity: 2, does: 'reads', summary, run: (hash) => tell(pairsOf(hash.slice())) };
 }
 

@@ -1,4 +1,4 @@
-/** Lists: an entry for each element. */
+/** Lists are stored as one entry per element. */
 import type { Bytes } from '../../../base/operation.ts';
 import { OK } from '../../../harness/wire/resp.ts';
 import {
@@ -20,17 +20,17 @@ export const LISTS: Actions = {
   rpush: pushing('tail'),
   lpop: popping('head'),
   rpop: popping('tail'),
-  llen: counting('Answers the length of a list.'),
+  llen: counting('Returns the length of a list.'),
   lrange: {
     arity: 4,
     does: 'reads',
-    summary: 'Answers a part of a list.',
+    summary: 'Returns a range of elements from a list.',
     run: (list, args) => array(list.slice(...rangeOf(args, list.count))),
   },
   lindex: {
     arity: 3,
     does: 'reads',
-    summary: 'Answers an element of a list by its index.',
+    summary: 'Returns an element of a list by its index.',
     run(list, [arg]) {
       if (list.count === 0) return NIL;
       const asked = Number(integerOf(arg));
@@ -41,7 +41,7 @@ export const LISTS: Actions = {
   ltrim: {
     arity: 4,
     does: 'removes',
-    summary: 'Keeps a part of a list, and removes the rest.',
+    summary: 'Trims a list to a range of elements.',
     run(list, args) {
       const [from, to] = rangeOf(args, list.count);
       list.splice(to, list.count - to);
@@ -68,7 +68,7 @@ function popping(end: 'head' | 'tail'): Action {
   return {
     arity: -2,
     does: 'removes',
-    summary: `Removes elements at the ${end} of a list, and answers them.`,
+    summary: `Removes and returns elements from the ${end} of a list.`,
     run(list, args) {
       const wanted = countOf(args);
       if (list.count === 0) return NIL;

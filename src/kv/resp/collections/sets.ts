@@ -1,4 +1,4 @@
-/** Sets: an entry for each member, in the order in which they came. */
+/** Sets are stored as one entry per member, in insertion order. */
 import type { Bytes } from '../../../base/operation.ts';
 import { random } from '../../../base/random.ts';
 import {
@@ -29,19 +29,19 @@ export const SETS: Actions = {
   spop: {
     arity: -2,
     does: 'removes',
-    summary: 'Removes members of a set by chance, and answers them.',
+    summary: 'Removes and returns random members of a set.',
     run(set, args, { chance }) {
       const wanted = countOf(args);
       const taken = draw(set, Math.min(wanted ?? 1, set.count), chance);
       return wanted === undefined ? bulk(taken[0]) : array(taken, 'set');
     },
   },
-  scard: counting('Counts the members of a set.'),
-  sismember: having('Answers whether a set has a member.'),
+  scard: counting('Returns the number of members in a set.'),
+  sismember: having('Determines whether a member belongs to a set.'),
   smembers: {
     arity: 2,
     does: 'reads',
-    summary: 'Answers the members of a set.',
+    summary: 'Returns all members of a set.',
     run: (set) => array(set.slice(), 'set'),
   },
 };

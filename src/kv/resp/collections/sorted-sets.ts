@@ -1,4 +1,4 @@
-/** Sorted sets: an entry for each member, and one behind it for its score (float64); by score, then by member. */
+/** Sorted sets are stored as alternating member and score (float64) entries, ordered by score and then by member. */
 import { latin1Text } from '../../../base/encodings.ts';
 import { firstWhere } from '../../../base/first-where.ts';
 import { allocate } from '../../../base/memory.ts';
@@ -40,11 +40,11 @@ export const SORTED_SETS: Actions = {
   zrem: removing('Removes members of a sorted set.', 2),
   zpopmin: popping('lowest'),
   zpopmax: popping('highest'),
-  zcard: counting('Counts the members of a sorted set.', 2),
+  zcard: counting('Returns the number of members in a sorted set.', 2),
   zscore: {
     arity: 3,
     does: 'reads',
-    summary: 'Answers the score of a member of a sorted set.',
+    summary: 'Returns the score of a member of a sorted set.',
     run(zset, [member]) {
       const index = zset.indexOf(member as Bytes, 2);
       return index < 0 ? NIL : { type: 'double', value: scoreOf(zset.at(index + 1)) };
@@ -53,10 +53,10 @@ export const SORTED_SETS: Actions = {
   zrange: {
     arity: -4,
     does: 'reads',
-    summary: 'Answers members of a sorted set by their ranks, WITHSCORES or without.',
+    summary: 'Returns members of a sorted set by rank, optionally WITHSCORES.',
     run(zset, args, { version }) {
       if (args.slice(2).some((option) => wordOf(option) !== 'withscores'))
-        throw new Refusal('ZRANGE takes ranks here, and no option but WITHSCORES');
+        throw new Refusal('ZRANGE supports only ranks and the WITHSCORES option');
       const [from, to] = rangeOf(args, zset.count / 2);
       const pairs = pairsOf(zset.slice(2 * from, 2 * to));
       return args.length > 2 ? scored(pairs, version === 3) : array(pairs.map(([name]) => name));
@@ -68,7 +68,7 @@ function popping(end: 'lowest' | 'highest'): Action {
   return {
     arity: -2,
     does: 'removes',
-    summary: `Removes the members of a sorted set with the ${end} scores, and answers them.`,
+    summary: `Removes and returns the ${end}-scoring members of a sorted set.`,
     run(zset, args, { version }) {
       const wanted = countOf(args);
       const count = Math.min(2 * (wanted ?? 1), zset.count);

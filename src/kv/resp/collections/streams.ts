@@ -1,4 +1,4 @@
-/** Streams: an entry for each item, with the two numbers of its ID, then its fields and values. IDs only grow. */
+/** Streams are stored as one entry per item: the two parts of its ID, then its fields and values. IDs only increase. */
 import { Reader, Writer } from '../../../base/bytes.ts';
 import { latin1Bytes } from '../../../base/encodings.ts';
 import { firstWhere } from '../../../base/first-where.ts';
@@ -22,7 +22,7 @@ export const STREAMS: Actions = {
   xadd: {
     arity: -5,
     does: 'adds',
-    summary: 'Adds an item to a stream; with the ID * it gets the next one.',
+    summary: 'Appends an item to a stream; the ID * is generated automatically.',
     run(stream, [asked, ...fields], { nowMs }) {
       const word = wordOf(asked);
       if (/^(nomkstream|maxlen|minid)$/.test(word)) throw new Refusal('XADD has no options here');
@@ -37,11 +37,11 @@ export const STREAMS: Actions = {
       return told(id);
     },
   },
-  xlen: counting('Counts the items of a stream.'),
+  xlen: counting('Returns the number of items in a stream.'),
   xrange: {
     arity: -4,
     does: 'reads',
-    summary: 'Answers the items of a stream between two IDs, or - and +; at most COUNT.',
+    summary: 'Returns the items of a stream within a range of IDs, up to COUNT.',
     run(stream, [start, end, ...options]) {
       const [low, high] = [bound(wordOf(start), 0), bound(wordOf(end), Infinity)];
       const most = mostOf(options);
@@ -54,7 +54,9 @@ export const STREAMS: Actions = {
   },
 };
 
-/** `*`: now, unless the clock is behind the last item. `MS-*`: the next of that millisecond. */
+/**
+ * Resolves an ID. `*` uses the current time, but not less than the last item's; `MS-*` uses the next sequence number.
+ */
 function newId(word: string, last: Id, nowMs: number): Id {
   if (!/^(\d+-)?\*$/.test(word)) return parseId(word, 0);
   const ms = word === '*' ? Math.max(nowMs, last[0]) : parseInt(word, 10);
@@ -70,7 +72,10 @@ function check(id: Id, last: Id): void {
     );
 }
 
-/** An end of a range. `sequence` is that of an ID without one: 0 at the start. Behind `(` the ID itself is left out. */
+/**
+ * Parses a range bound. `sequence` is the default sequence number, which is 0 for the start. A leading `(` makes it
+ * exclusive.
+ */
 function bound(word: string, sequence: number): Id {
   if (word === '-' || word === '+') return word === '-' ? [0, 0] : [Infinity, 0];
   if (!word.startsWith('(')) return parseId(word, sequence);

@@ -1,7 +1,7 @@
 /**
- * The published specifications, played by real machines, have exactly as many states as they have by
- * themselves: the numbers are those of two independent enumerations of the specifications' own text.
- * `HERMES_LARGE=1` adds the rows that take minutes.
+ * The real state machines, configured as the published specifications, must have exactly as many states as the
+ * specifications themselves. The expected counts come from two independent enumerations of the specifications.
+ * `HERMES_LARGE=1` adds the configurations that take minutes.
  */
 import { describe, expect, test } from 'vitest';
 import { Search } from '../../../explore/search.ts';
@@ -9,7 +9,7 @@ import { Space } from '../../../explore/space.ts';
 import { type TlaBounds, tlaBounds, tlaModel } from './tla-model.ts';
 import { project } from './tla-node.ts';
 
-/** Distinct states, and states on the longest shortest path. */
+/** Each row has the number of distinct states and the number of states on the longest shortest path. */
 const PUBLISHED: readonly (readonly [string, number, number])[] = [
   ['tla-2x1', 31, 10],
   ['tla-2x2', 216, 18],
@@ -29,7 +29,7 @@ function searched(bounds: TlaBounds): Search {
   return search;
 }
 
-/** By the same enumerations; the last two took minutes. */
+/** These counts come from the same enumerations. The last two took minutes. */
 const LARGE: typeof PUBLISHED = [
   ['tla-2x5', 36_348, 42],
   ['tla-2x5-rmw', 153_160, 39],
@@ -45,11 +45,11 @@ function hasThatMany(name: string, distinct: number, depth: number): void {
 
 test.each(PUBLISHED)('%s', { timeout: 60_000 }, hasThatMany);
 
-describe.runIf(process.env['HERMES_LARGE'] === '1')('large', () => {
+describe.runIf(process.env['HERMES_LARGE'] === '1')('large configurations', () => {
   test.each(LARGE)('%s', { timeout: 900_000 }, hasThatMany);
 });
 
-describe('told apart by all that the machine saves, there are more states, and they look like as many', () => {
+describe('distinguishing states by all saved bytes yields more states but the same projections', () => {
   test.each([
     ['tla-2x3', 1236],
     ['tla-2x3-rmw', 1385],
@@ -63,7 +63,7 @@ describe('told apart by all that the machine saves, there are more states, and t
   });
 });
 
-/** Each state as the specification sees it. */
+/** Projects each state onto the variables of the specification. */
 function looks(search: Search): string[] {
   const { posts, machines, environments, width } = search.space;
   return Array.from({ length: search.distinct }, (_, at) => {
@@ -76,7 +76,7 @@ function looks(search: Search): string[] {
   });
 }
 
-/** The actions in which our rules differ, and what they do to the count (docs/internals/tla.md). */
+/** The actions in which our rules differ from the specification, and the resulting state counts (docs/internals/tla.md). */
 const BRIDGED: readonly (readonly [string, Partial<TlaBounds>, number])[] = [
   ['tla-2x2', { without: ['write-plus-one'] }, 31],
   ['tla-2x2', { without: ['complete-on-higher-val'] }, 178],
@@ -86,19 +86,19 @@ const BRIDGED: readonly (readonly [string, Partial<TlaBounds>, number])[] = [
   ['tla-3x1-rmw', { options: { x3: true } }, 8959],
 ];
 
-test.each(BRIDGED)('%s with a rule of ours: %j', { timeout: 60_000 }, (name, ours, distinct) => {
+test.each(BRIDGED)('%s with one of our rules: %j', { timeout: 60_000 }, (name, ours, distinct) => {
   const search = searched({ ...(tlaBounds(name) as TlaBounds), ...ours });
   expect(search.end).toEqual({ type: 'complete' });
   expect(search.distinct).toBe(distinct);
 });
 
-test('as it was until 2024: acknowledgements outlive a failure, and its invariant breaks (F6)', () => {
+test('the pre-2024 specification keeps acknowledgements after a failure and violates its invariant (F6)', () => {
   const bounds = { ...(tlaBounds('tla-3x1-rmw') as TlaBounds), bugs: ['keep-rmw-acks'] };
   const { end } = searched(bounds);
   expect(end).toMatchObject({ type: 'violation', violation: { name: 'HRSemanticsRMW' } });
 });
 
-test('its invariant breaks when stale read-modify-writes are acknowledged', () => {
+test("violates the specification's invariant when stale read-modify-writes are acknowledged", () => {
   const bounds = { ...(tlaBounds('tla-3x1-rmw') as TlaBounds), bugs: ['ack-stale-rmw'] };
   expect(searched(bounds).end).toMatchObject({
     type: 'violation',
@@ -106,7 +106,7 @@ test('its invariant breaks when stale read-modify-writes are acknowledged', () =
   });
 });
 
-test('names of configurations', () => {
+test('parses configuration names', () => {
   expect(tlaBounds('tla-3x2-rmw')).toEqual({ nodes: 3, maxVersion: 2, rmws: true });
   expect(tlaBounds('w110')).toBeUndefined();
 });

@@ -1,9 +1,9 @@
 /**
- * The published TLA+ specifications (`HSpec`, and `HRSpec` with read-modify-writes) as a model over real
- * machines: their rules, their network, their failures. It must have as many distinct states as theirs.
+ * Models the published TLA+ specifications (`HSpec`, and `HRSpec` with read-modify-writes) with the real state
+ * machines, using the specifications' rules, network and failures. It must have the same number of distinct states.
  *
- * Messages are addressed to nobody and stay for ever; a failure is a view change at all nodes at once;
- * versions are bounded. docs/internals/tla.md says which action is which input.
+ * Messages have no addressee and are never removed, a failure is a simultaneous view change at all nodes, and versions
+ * are bounded. docs/internals/tla.md maps each action to an input.
  */
 import { latin1Text } from '../../../../base/encodings.ts';
 import { nodeName } from '../../../../base/node-name.ts';
@@ -28,33 +28,35 @@ import {
 } from './tla-node.ts';
 
 export interface TlaBounds {
-  /** At least 2: the last two never fail. */
+  /** The number of nodes, at least 2. Failures stop when two are left. */
   readonly nodes: number;
-  /** H_MAX_VERSION. */
+  /** The specification's H_MAX_VERSION. */
   readonly maxVersion: number;
-  /** HRSpec; else HSpec. */
+  /** Whether to model HRSpec instead of HSpec. */
   readonly rmws: boolean;
   /**
-   * What two states of a node are told apart by: the variables of the specification, or everything that
-   * the machine saves. Both must give the same projected states.
+   * Whether node states are distinguished by the specification's variables or by everything that the state machine
+   * saves. Both must yield the same projected states.
    */
   readonly identity?: 'specification' | 'machine';
-  /** Further planted bugs. */
+  /** Additional bugs to inject. */
   readonly bugs?: readonly string[];
-  /** Our rules where the specification has others: bugs of `tlaBugs` that are not planted. */
+  /** The bugs of `tlaBugs` to leave out, which replaces rules of the specification with ours. */
   readonly without?: readonly string[];
-  /** Options of the machine, over those of the specification. */
+  /** Protocol options that override those of the specification. */
   readonly options?: Readonly<Record<string, boolean | number>>;
 }
 
-/** `tla-3x2` (3 nodes, version 2, HSpec), `tla-3x2-rmw` (HRSpec); undefined: another name. */
+/**
+ * Parses a name such as `tla-3x2` (3 nodes, maximum version 2, HSpec) or `tla-3x2-rmw` (HRSpec), or returns undefined.
+ */
 export function tlaBounds(name: string): TlaBounds | undefined {
   const [, nodes, version, rmw] = /^tla-([2-5])x([1-9])(-rmw)?$/.exec(name) ?? [];
   if (nodes === undefined || version === undefined) return undefined;
   return { nodes: Number(nodes), maxVersion: Number(version), rmws: rmw !== undefined };
 }
 
-/** Who is left. */
+/** The nodes that have not failed. */
 interface Survivors {
   readonly alive: readonly NodeId[];
 }
@@ -88,12 +90,12 @@ const tlaProtocol = {
 } as unknown as Protocol<TlaNode, HermesMessage, unknown, TlaAction, TlaCommits>;
 
 /**
- * Which of our rules the specification does not have. F6 is not among them: since 2024 it forgets all
- * acknowledgements with a failure. Nor has it help, or VALs that answer an INV.
+ * Returns the bugs that disable the rules that the specification lacks, including help and responding to an INV with a
+ * VAL. F6 is excluded because, since 2024, the specification discards all acknowledgements on a failure.
  */
 export function tlaBugs(rmws: boolean): readonly string[] {
   const findings = FINDINGS.filter(({ id }) => id !== 'F6').flatMap(({ bugs }) => bugs);
-  // HSpec counts versions by one; HRSpec leaves room between two writes.
+  // HSpec increments versions by one, whereas HRSpec leaves a gap between writes.
   return [...findings, 'no-help', 'val-own-ignored', ...(rmws ? [] : ['write-plus-one'])];
 }
 
@@ -126,7 +128,7 @@ function environmentOf(
   };
 }
 
-/** nodeFailure: everybody knows at once. */
+/** The `nodeFailure` action, which all nodes learn of at once. */
 function failure(
   members: readonly NodeId[],
   e: Survivors,
@@ -145,7 +147,7 @@ function admin(command: TlaAction): TlaStep['input'] {
 
 type Guard = (s: TlaNode) => boolean;
 
-/** The actions of a node that are no messages, with their guards. */
+/** Returns a node's actions other than message receipt, with their guards. */
 function actions(
   { maxVersion, rmws }: TlaBounds,
   e: Survivors,
@@ -189,14 +191,15 @@ function abstractionOf(
       return `${s.dead} ${JSON.stringify(s.inner.core.installed?.others)} ${project(s)} ${saved}`;
     },
     messageIdentity: (message, from) => projectMessage(message, from.id),
-    // One `msgs` for all: who sent a message and who is dead have it in their inboxes too.
+    // The specification has one global `msgs` set, so the sender and failed nodes also have each message in their
+    // inboxes.
     receivers: () => members,
   };
 }
 
 type Check = Invariant<TlaNode, HermesMessage, TlaCommits>;
 
-/** Two live nodes that are valid have one timestamp. */
+/** All live nodes in the valid state have the same timestamp. */
 const HConsistent: Check = ({ nodes }) => {
   const valid = nodes.filter((s) => !s.dead && seen(s).state === 'valid');
   const [first] = valid;
@@ -204,7 +207,7 @@ const HConsistent: Check = ({ nodes }) => {
   if (first === undefined || other === undefined) return undefined;
   const show = (s: TlaNode): string =>
     `${nodeName(s.inner.core.self.id)} with ${printTs(seen(s).ts)}`;
-  return `valid are ${show(first)} and ${show(other)}`;
+  return `the key is valid at both ${show(first)} and ${show(other)}`;
 };
 
 /** No committed RMW shares its version with another one, or with a write, or is one below a write. */
@@ -214,7 +217,7 @@ const HRSemanticsRMW: Check = ({ ghost }) => {
     const rmw = ghost.rmws.find((y) => x.v === y.v && x.c !== y.c);
     const other = write ?? rmw;
     if (other !== undefined)
-      return `both are committed: RMW ${x.v}.${x.c} and ${write ? 'write' : 'RMW'} ${other.v}.${other.c}`;
+      return `RMW ${x.v}.${x.c} and ${write ? 'write' : 'RMW'} ${other.v}.${other.c} are both committed`;
   }
   return undefined;
 };

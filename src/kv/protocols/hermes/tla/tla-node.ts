@@ -1,11 +1,10 @@
 /**
- * A node of the published TLA+ specification, played by the real machine.
+ * A node of the published TLA+ specification, implemented by the real state machine.
  *
- * The specification names actions where a machine has inputs, and remembers what a machine forgets:
- * who wrote last, which acknowledgements came, in which epoch a write was last sent. So the machine is
- * put in a case that gives it the inputs that an action stands for, and keeps those history variables.
- * The case decides when, as the guards of the specification do; what happens then is up to the machine.
- * docs/internals/tla.md goes through the actions one by one.
+ * The specification has actions instead of inputs, and keeps history variables that the state machine does not: the
+ * last writer, the received acknowledgements and the epoch in which a write was last sent. This wrapper translates each
+ * action into inputs and maintains those variables. It decides when an action is enabled, like the specification's
+ * guards, and the state machine decides its effect. docs/internals/tla.md describes each action.
  */
 import { Reader, Writer } from '../../../../base/bytes.ts';
 import type { Command, NodeId } from '../../../../base/operation.ts';
@@ -19,29 +18,29 @@ import { type Config, type Effects, type Input, type Machine, NO_EFFECTS } from 
 import { type View, firstView } from '../../membership.ts';
 import { nextView } from '../../next-view.ts';
 
-/** An action of the specification that is no message: those of HNext and HRNext, by what they do. */
+/** An action of HNext or HRNext other than the receipt of a message. */
 export type TlaAction =
   | { readonly f: 'write' | 'rmw' | 'send-vals' | 'coordinator-replay' | 'follower-replay' }
-  /** `alive`: who is left, this node perhaps not. */
+  /** `alive` lists the surviving nodes, which may exclude this one. */
   | { readonly f: 'failure'; readonly alive: readonly NodeId[] };
 
-/** The machine, and what the specification remembers of it. */
+/** The state machine together with the specification's history variables. */
 export interface TlaNode {
   inner: ReplicaState<undefined>;
   dead: boolean;
-  /** nodeRcvedAcks, as bits. Kept when the write is over, as the specification does. */
+  /** The specification's nodeRcvedAcks as a bitmask. As in the specification, it is kept after the write completes. */
   acks: number;
-  /** nodeLastWriter. */
+  /** The specification's nodeLastWriter. */
   lastWriter: NodeId;
-  /** nodeLastWriteTS. */
+  /** The specification's nodeLastWriteTS. */
   lastWriteTs: Ts;
-  /** nodeWriteEpochID, from 1. */
+  /** The specification's nodeWriteEpochID, starting at 1. */
   writeEpoch: number;
-  /** The specification calls the node `invalid` from here on, although its own write is open still. */
+  /** Whether the specification considers the node `invalid` although its own write is still pending. */
   forgotten: boolean;
 }
 
-/** committedRMWs and committedWrites. */
+/** The specification's committedRMWs and committedWrites. */
 export interface TlaCommits {
   readonly rmws: Ts[];
   readonly writes: Ts[];
@@ -53,7 +52,7 @@ const { machine } = hermesDataPath;
 type Out = Effects<HermesMessage, never>;
 type Given = Input<HermesMessage, TlaAction>;
 
-/** The case as a machine, so that it is explored like any other. */
+/** The wrapper implements `Machine` so that the explorer can treat it like any other protocol. */
 export const tlaMachine: Machine<TlaNode, HermesMessage, never, TlaAction, TlaCommits> = {
   init: (config, { incarnation, records }, nowUs) => ({
     inner: machine.init(config, { incarnation, records }, nowUs, NO_EFFECTS),
@@ -97,7 +96,7 @@ function history({ dead, acks, lastWriter, lastWriteTs, writeEpoch, forgotten }:
   return JSON.stringify({ dead, acks, lastWriter, lastWriteTs, writeEpoch, forgotten });
 }
 
-/** What the specification has of the machine itself. */
+/** The variables of the specification that are derived from the state machine. */
 interface Seen {
   readonly state: 'valid' | 'invalid' | 'invalid_write' | 'write' | 'replay';
   readonly ts: Ts;
@@ -114,20 +113,20 @@ const STATES = {
   R: 'replay',
 } as const;
 
-/** nodeState, nodeTS and nodeFlagRMW, read off the machine. */
+/** Derives nodeState, nodeTS and nodeFlagRMW from the state machine. */
 export function seen(s: TlaNode): Seen {
   const rec = s.inner.core.keys.get(KEY);
   if (rec === undefined) return UNWRITTEN;
   const { ts, rmw } = rec;
   const state = STATES[stateName(rec)];
-  // Once sent again in a later epoch, a write is a replay to the specification, overtaken or not.
+  // The specification treats a write that was resent in a later epoch as a replay, whether or not it was superseded.
   const again = rec.pend !== undefined && rec.pend.resent > 0;
   if (state === 'write' && again) return { state: 'replay', ts, rmw };
   if (state === 'invalid_write' && (again || s.forgotten)) return { state: 'invalid', ts, rmw };
   return { state, ts, rmw };
 }
 
-/** All variables of one node, in print: equal text, equal for the specification. */
+/** Formats all variables of a node. Two nodes have the same text exactly if the specification considers them equal. */
 export function project(s: TlaNode): string {
   const { state, ts, rmw } = seen(s);
   const { acks, lastWriter, lastWriteTs, writeEpoch } = s;
@@ -135,7 +134,7 @@ export function project(s: TlaNode): string {
   return `${state} ${rmw ? 1 : 0} ${stamps} ${acks} ${lastWriter} ${writeEpoch}`;
 }
 
-/** A message as an element of `msgs`: neither its receiver nor what only our machine says counts. */
+/** Formats a message as an element of `msgs`, without its receiver or the fields that the specification lacks. */
 export function projectMessage(message: HermesMessage, from: NodeId): string | undefined {
   switch (message.kind) {
     case 'INV':
@@ -150,7 +149,7 @@ export function projectMessage(message: HermesMessage, from: NodeId): string | u
 }
 
 function give(s: TlaNode, out: Out, ...inputs: Input<HermesMessage, unknown>[]): void {
-  // The specification has words for messages alone.
+  // The specification models no effects other than messages.
   const passing: Out = { ...NO_EFFECTS, send: (to, message) => out.send(to, message, 0) };
   for (const input of inputs) machine.step(s.inner, input as never, 0, passing);
 }
@@ -163,17 +162,17 @@ function self(s: TlaNode): NodeId {
   return s.inner.core.self.id;
 }
 
-/** receivedAllAcks. */
+/** The specification's receivedAllAcks. */
 export function hasAllAcks(s: TlaNode): boolean {
   const installed = s.inner.core.installed;
   return ((installed?.othersLow ?? 0) & ~s.acks) === 0;
 }
 
-/** Messages are addressed to nobody: HRcvInv, HRcvAck, HRcvVal. */
+/** Implements HRcvInv, HRcvAck and HRcvVal. Messages have no addressee. */
 function onMessage(s: TlaNode, input: Given & { kind: 'message' }, out: Out): void {
   const { message, from } = input;
   if (message.kind === 'VAL') {
-    // The specification's VAL names neither an epoch nor a sender.
+    // The specification's VAL has neither an epoch nor a sender.
     const other = s.inner.core.installed?.others[0];
     if (other === undefined) return;
     const val = { ...message, epoch: epochOf(s) };
@@ -189,14 +188,14 @@ function onInv(s: TlaNode, from: NodeId, ts: Ts, out: Out, input: Given): void {
   give(s, out, input as never);
   if (compareTs(ts, before.ts) <= 0) return;
   s.lastWriter = from;
-  // HRSpec keeps an own write open only if what overtook it was a write.
+  // HRSpec keeps a local write pending only if the superseding update was a write.
   s.forgotten ||= before.state === 'invalid_write' && before.rmw;
   tidy(s);
 }
 
 /**
- * HRcvAck counts, HSendVals completes: two actions. The machine does both with the last
- * acknowledgement; so that one is counted here, and the machine gets it with HSendVals.
+ * The specification counts an acknowledgement (HRcvAck) and completes the write (HSendVals) in separate actions,
+ * whereas the state machine does both on the last acknowledgement. That one is therefore withheld until HSendVals.
  */
 function onAck(s: TlaNode, from: NodeId, ts: Ts, out: Out, input: Given): void {
   const { state } = seen(s);
@@ -206,7 +205,7 @@ function onAck(s: TlaNode, from: NodeId, ts: Ts, out: Out, input: Given): void {
   if (!hasAllAcks(s)) give(s, out, input as never);
 }
 
-/** `forgotten` says something of an overtaken write only. */
+/** Clears `forgotten` unless the node has a superseded write. */
 function tidy(s: TlaNode): void {
   const rec = s.inner.core.keys.get(KEY);
   if (rec === undefined || stateName(rec) !== 'T') s.forgotten = false;
@@ -215,7 +214,7 @@ function tidy(s: TlaNode): void {
 const VALUE = new Uint8Array();
 const REQUEST = 1;
 
-/** An update whose client leaves at once: the specification has no clients. */
+/** Issues an update whose client disconnects immediately, because the specification has no clients. */
 function update(s: TlaNode, out: Out, command: Command): void {
   give(
     s,
@@ -226,7 +225,7 @@ function update(s: TlaNode, out: Out, command: Command): void {
   wrote(s, 0);
 }
 
-/** h_upd_state: this node is the last writer, with what it holds, in its epoch. */
+/** The specification's h_upd_state, which records this node as the last writer in the current epoch. */
 function wrote(s: TlaNode, acks: number): void {
   s.lastWriter = self(s);
   s.lastWriteTs = seen(s).ts;
@@ -235,7 +234,7 @@ function wrote(s: TlaNode, acks: number): void {
   tidy(s);
 }
 
-/** For committedRMWs and committedWrites, if the node is valid now. */
+/** Adds the node's timestamp to committedRMWs or committedWrites if the key is now valid. */
 function tellCommit(s: TlaNode, out: Out): void {
   const { state, ts, rmw } = seen(s);
   if (state === 'valid') out.event({ type: 'commit', detail: { ts, rmw } });
@@ -249,7 +248,7 @@ type Handlers = {
   ) => void;
 };
 
-/** Actions as inputs. Their guards are in `tla-model.ts`. */
+/** Translates each action into inputs. The guards are in `tla-model.ts`. */
 const ACTIONS: Handlers = {
   write: (s, out) => update(s, out, { f: 'set', key: KEY, value: VALUE }),
   rmw: (s, out) => update(s, out, { f: 'getset', key: KEY, value: VALUE }),
@@ -266,7 +265,7 @@ const ACTIONS: Handlers = {
     give(s, out, { kind: 'timer', timer: `retransmit ${KEY}` });
     wrote(s, rmw ? 0 : s.acks);
   },
-  // Somebody asks, waits until the timer goes off, and leaves.
+  // A read blocks until the replay timer fires, and then its client disconnects.
   'follower-replay': (s, out) => {
     const command: Command = { f: 'get', key: KEY };
     give(
@@ -278,7 +277,7 @@ const ACTIONS: Handlers = {
     );
     wrote(s, 0);
   },
-  // What the machine sends with a new view is lost: the specification sends it later, or never.
+  // Messages triggered by the view change are dropped, because the specification sends them later or not at all.
   failure: (s, out, { alive }) => {
     s.acks = 0;
     s.dead = !alive.includes(self(s));
@@ -290,12 +289,12 @@ const ACTIONS: Handlers = {
       send: (to, message) => message.kind === 'VAL' && out.send(to, message),
     };
     give(s, vals, { kind: 'admin', id: 0, command: { f: 'view', view } });
-    // Where acknowledgements are kept (F6), nothing may be missing any more.
+    // If acknowledgements are kept (F6), the view change may have completed the update.
     if (before !== 'valid') tellCommit(s, out);
   },
 };
 
-/** The view in which these are left, whoever of the others failed first. */
+/** Returns the view with these survivors, which does not depend on the order of the failures. */
 function viewOf(config: Config, alive: readonly NodeId[]): View {
   const epoch = 1 + config.members.length - alive.length;
   const before = { ...firstView(config.members), epoch: epoch - 1 };
