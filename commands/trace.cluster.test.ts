@@ -96,6 +96,6 @@ test('repeats a simulated run exactly and shrinks it to a few steps', async () =
   expect(shrunk.steps?.after).toBeLessThan(20);
   expect(shrunk.diagram).toContain('INV');
   const again = await hermes('replay', run, '--store', simulated);
-  expect(again.stdout).toContain('to the last byte');
+  expect(again.stdout).toContain('identical to');
   expect(again.code).toBe(1); // The run is still invalid.
 }, 120_000);

@@ -40,7 +40,7 @@ test('draws the counterexample when invalid', async () => {
   const { valid, document, text } = await session({ nodes: 3, writes: '1', bug: ['M2'] });
   expect(valid).toBe(false);
   expect(document['steps']).toEqual(['n1 set k0 a']);
-  expect(text).toMatch(/^✘ invalid {3}I8: k0 2\.0 was seen/);
+  expect(text).toMatch(/^✘ invalid {3}I8: k0 2\.0 was observed/);
   expect(text).toMatch(/c1 write a ─+▶│ W 2\.0=a/);
 });
 

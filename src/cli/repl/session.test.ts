@@ -231,7 +231,7 @@ describe('completion and help', () => {
   test('help lists all commands, or describes one', () => {
     for (const word of ['cas, c KEY OLD NEW', 'partition n1 / n2 n3', 'INCRBY'])
       expect(helpText(undefined)).toContain(word);
-    expect(helpText('getset')).toBe('GETSET  Sets a key and answers its old value.');
+    expect(helpText('getset')).toBe('GETSET  Sets a key and returns its old value.');
     expect(helpText('w')).toMatch(/^write, w KEY VALUE/);
     expect(helpText('nothing')).toBeUndefined();
     for (const line of (helpText(undefined) as string).split('\n'))

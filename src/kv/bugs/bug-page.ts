@@ -1,4 +1,6 @@
-/** Generates `docs/reference/bugs.md`, which lists every injectable bug, the rule that it breaks and how it is detected. */
+/**
+ * Generates `docs/reference/bugs.md`, which lists every injectable bug, the rule that it breaks and how it is detected.
+ */
 import { plural } from '../../base/figures.ts';
 import { type ListedBug, WORLD_NAMES, worlds } from './bug-list.ts';
 import type { Catch, Caught, HuntingWorld } from './hunt-bug.ts';

@@ -1,6 +1,6 @@
 /**
- * Checks the inexpensive rows of docs/reference/bugs.md: bugs that a small exploration or a few simulated runs must detect. The
- * same exploration must find nothing when the bug is not injected.
+ * Checks the inexpensive rows of docs/reference/bugs.md: bugs that a small exploration or a few simulated runs must
+ * detect. The same exploration must find nothing when the bug is not injected.
  */
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';

@@ -1,4 +1,4 @@
-/** How the values of a plan's workload look at the replicas. */
+/** Derives the value encoding from a plan and its workload. */
 import type { Wire } from './translate.ts';
 import type { Workload } from '../../harness/clients/workload.ts';
 import type { Plan } from '../../harness/plan/plan.ts';

@@ -38,7 +38,7 @@ const machine: Machine<Tiny, Say, never, Add, { highest: number }> = {
     n: bytes[0] as number,
   }),
   status: () => {
-    throw new Error('not asked for');
+    throw new Error('not used');
   },
   ghost: {
     init: () => ({ highest: 0 }),

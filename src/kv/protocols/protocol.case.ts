@@ -239,7 +239,7 @@ function overBytes(protocol: Protocol): Protocol {
       const saved = machine.save(s.state);
       s.state = machine.load(saved, s.config);
       if (!Buffer.from(machine.save(s.state)).equals(saved))
-        throw new Error('a state that was saved and loaded is saved as other bytes');
+        throw new Error('the saved state does not round-trip');
       if (strangers.length > 0) {
         // Any earlier message from any sender may arrive at any time, and must not cause an exception.
         const message = strangers[steps % strangers.length];
@@ -263,7 +263,7 @@ function overMessage({ messages, show }: Protocol, message: unknown): unknown {
   const read: unknown = messages.decode(kind, new Reader(bytes));
   w.reset();
   if (read === undefined || messages.encode(read, w) !== kind || !bytes.equals(w.view()))
-    throw new Error(`${show(message)} does not survive its bytes`);
+    throw new Error(`${show(message)} does not round-trip`);
   return read;
 }
 
@@ -274,7 +274,6 @@ function overRecord({ records }: Protocol, record: unknown): unknown {
   const read: unknown = records.decode(new Reader(bytes));
   w.reset();
   if (read !== undefined) records.encode(read, w);
-  if (!bytes.equals(w.view()))
-    throw new Error(`${JSON.stringify(record)} does not survive its bytes`);
+  if (!bytes.equals(w.view())) throw new Error(`${JSON.stringify(record)} does not round-trip`);
   return read;
 }

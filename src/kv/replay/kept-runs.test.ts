@@ -46,11 +46,13 @@ test('selects for removal the named runs, or those that match every filter', asy
 });
 
 test('rejects a removal with no filter, an invalid filter, or a run outside the store', async () => {
-  await expect(chooseKept(store, [], {})).rejects.toThrow('which runs?');
-  await expect(chooseKept(store, [], { olderThan: '7 days' })).rejects.toThrow('is no time');
-  await expect(chooseKept(store, ['2'], { keep: 1 })).rejects.toThrow('at once');
+  await expect(chooseKept(store, [], {})).rejects.toThrow('No runs specified');
+  await expect(chooseKept(store, [], { olderThan: '7 days' })).rejects.toThrow(
+    'expected a duration',
+  );
+  await expect(chooseKept(store, ['2'], { keep: 1 })).rejects.toThrow('both by name and by filter');
   const example = 'histories/examples/valid.jsonl';
-  await expect(chooseKept(store, [example], {})).rejects.toThrow('are no runs in');
+  await expect(chooseKept(store, [example], {})).rejects.toThrow('is not a run in');
 });
 
 test('keeps a run that is still in progress', async () => {

@@ -68,5 +68,5 @@ test('runs every named script under both rule sets', { timeout: 30_000 }, async 
 });
 
 test('rejects an unknown name', async () => {
-  await expect(namedTrace('G99', { rules: 'ours' })).rejects.toThrow('no trace "G99"');
+  await expect(namedTrace('G99', { rules: 'ours' })).rejects.toThrow('Unknown trace "G99"');
 });

@@ -1,4 +1,7 @@
-/** Runs the named traces of docs/internals/protocol.md step by step on the real state machines, as in `hermes replay G3`. */
+/**
+ * Runs the named traces of docs/internals/protocol.md step by step on the real state machines, as in `hermes replay
+ * G3`.
+ */
 import { globSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -80,9 +80,9 @@ describe('translating requests into commands', () => {
     ['NOPE a', "ERR unknown command 'NOPE', with args beginning with: 'a' "],
     [
       'LINSERT l BEFORE a b',
-      expect.stringMatching(/^ERR unknown command 'LINSERT': a list has LPUSH, RPUSH, /),
+      expect.stringMatching(/^ERR unknown command 'LINSERT': the supported list commands are LPUSH, RPUSH, /),
     ],
-    ['expire k 10', "ERR unknown command 'expire': keys do not expire here"],
+    ['expire k 10', "ERR unknown command 'expire': key expiry is not supported"],
     ['CLUSTER INFO', 'ERR This instance has cluster support disabled'],
     ['GETRANGE k 0 x', 'ERR value is not an integer or out of range'],
     ['GET', "ERR wrong number of arguments for 'get' command"],
@@ -91,13 +91,13 @@ describe('translating requests into commands', () => {
     ['SET k v NX IFEQ a', 'ERR syntax error'],
     ['SET k v IFEQ', 'ERR syntax error'],
     ['SET k v WHAT', 'ERR syntax error'],
-    ['SET k v EX 10', 'ERR keys do not expire here: EX, PX, EXAT, PXAT are not supported'],
+    ['SET k v EX 10', 'ERR key expiry is not supported: EX, PX, EXAT and PXAT cannot be used'],
     ['SET k v PX', 'ERR syntax error'],
     ['SET k v EX 10 KEEPTTL', 'ERR syntax error'],
     ['SET k v KEEPTTL PXAT 10', 'ERR syntax error'],
     ['SET k v EX 1 EX 1', 'ERR syntax error'],
     ['SET k v EX 1 WHAT', 'ERR syntax error'],
-    ['SET k v IFNE a', 'ERR IFNE is not supported: NX, XX and IFEQ are'],
+    ['SET k v IFNE a', 'ERR IFNE is not supported: use NX, XX or IFEQ'],
     ['INCRBY k 1.5', 'ERR value is not an integer or out of range'],
     ['INCRBY k 9223372036854775808', 'ERR value is not an integer or out of range'],
     ['INCRBY k 01', 'ERR value is not an integer or out of range'],
@@ -158,7 +158,7 @@ describe('writing replies', () => {
     ['MSET a 1 b 2', [{ type: 'done' }, { type: 'done' }], '+OK\r\n'],
     ['MSET a 1 b 2', [failed('NOTSERVING'), failed('NOTSERVING')], '-NOTSERVING x\r\n'],
     ['MSET a 1 b 2', [failed('NOTSERVING'), failed('UNKNOWN')], '-UNKNOWN x\r\n'],
-    ['GET k', [integer(1n)], '-UNKNOWN a result of type integer where none is due\r\n'],
+    ['GET k', [integer(1n)], '-UNKNOWN unexpected result of type integer\r\n'],
   ])('%s', (line, results, reply) => {
     expect(answer(line, results)).toBe(reply);
   });

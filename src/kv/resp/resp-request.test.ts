@@ -62,11 +62,11 @@ const SMALL = { bulkBytes: 10, args: 4, requestBytes: 25, inlineBytes: 20 };
 
 describe('protocol errors', () => {
   test.each([
-    ['a count that is none', '*x\r\n', 'invalid multibulk length'],
+    ['an invalid count', '*x\r\n', 'invalid multibulk length'],
     ['a count beyond the limit', '*5\r\n', 'invalid multibulk length'],
-    ['a count without end', `*${'1'.repeat(40)}`, 'too big mbulk count string'],
-    ['something else than a string', '*1\r\n:1\r\n', "expected '$', got ':'"],
-    ['a length that is none', '*1\r\n$x\r\n', 'invalid bulk length'],
+    ['an unterminated count', `*${'1'.repeat(40)}`, 'too big mbulk count string'],
+    ['an argument that is not a bulk string', '*1\r\n:1\r\n', "expected '$', got ':'"],
+    ['an invalid length', '*1\r\n$x\r\n', 'invalid bulk length'],
     ['a negative length', '*1\r\n$-1\r\n', 'invalid bulk length'],
     ['a string beyond the limit', '*1\r\n$11\r\n', 'invalid bulk length'],
     [
@@ -74,11 +74,15 @@ describe('protocol errors', () => {
       `*3\r\n${'$10\r\n0123456789\r\n'.repeat(3)}`,
       'request too large',
     ],
-    ['a string longer than it says', '*1\r\n$1\r\nabc\r\n', 'longer than it says'],
+    [
+      'a string longer than its declared length',
+      '*1\r\n$1\r\nabc\r\n',
+      'longer than its declared length',
+    ],
     ['a long inline command', 'x'.repeat(21), 'too big inline request'],
-    ['a web page', 'POST / HTTP/1.1\r\n', 'HTTP'],
-    ['a web page by GET', 'GET / HTTP/1.1\r\nHost: x\r\n', 'HTTP'],
-    ['open quotes', 'SET "a\r\n', 'unbalanced quotes'],
+    ['an HTTP POST request', 'POST / HTTP/1.1\r\n', 'HTTP'],
+    ['an HTTP GET request', 'GET / HTTP/1.1\r\nHost: x\r\n', 'HTTP'],
+    ['unbalanced quotes', 'SET "a\r\n', 'unbalanced quotes'],
   ])('%s', (_what, text, message) => {
     const parse = (): unknown => read([Buffer.from(text)], new RequestParser(SMALL));
     expect(parse).toThrow(RespError);

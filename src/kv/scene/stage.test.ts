@@ -26,7 +26,7 @@ test("records interventions in the scene's text and leaves earlier frames unchan
   expect(formatScene(parseScene(text))).toBe(text);
   const [calm, disturbed] = [played(SCENE, 40), played(text, 40)];
   expect(told(disturbed).slice(0, 5)).toEqual(told(calm).slice(0, 5));
-  expect(told(disturbed)[5]).toBe('n1 dies');
+  expect(told(disturbed)[5]).toBe('n1 crashes');
   expect(told(disturbed)).toEqual(told(played(text, 40)));
   expect(disturbed.frames[13]?.cuts).toEqual(new Set(['n1 n2']));
 });
@@ -48,12 +48,12 @@ test.each(['abd', 'craq', 'raft', 'paxos', 'zab', 'solo'])(
   (protocol) => {
     const stage = played(`protocol=${protocol}&nodes=3&seed=1`, 60);
     expect(stage.wrong).toBeUndefined();
-    expect(told(stage).join()).toContain('answers: ok');
+    expect(told(stage).join()).toContain('responds: ok');
   },
 );
 
 test.each(['protocol=nothing', 'nodes=99', 'bug=no-such', 'do=kill'])('rejects %s', (text) => {
   expect(() => parseScene(text)).toThrow(
-    /there is no protocol|no number|has no bug|nothing is done/,
+    /Unknown protocol|expected an integer|has no bug|Invalid action/,
   );
 });

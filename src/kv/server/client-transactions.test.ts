@@ -60,9 +60,11 @@ describe.each([
     expect(written).toEqual(['a', 'd']);
     expect(said).toEqual([
       'ok',
-      expect.stringMatching(/^ERR there are no transactions here.*without MULTI.*pipeline/),
-      ...Array.from({ length: 4 }, () => expect.stringMatching(/^ERR not carried out.*DISCARD/)),
-      expect.stringMatching(/^EXECABORT nothing was carried out.*without MULTI/),
+      expect.stringMatching(/^ERR transactions are not supported.*without MULTI.*pipeline/),
+      ...Array.from({ length: 4 }, () =>
+        expect.stringMatching(/^ERR command not executed.*DISCARD/),
+      ),
+      expect.stringMatching(/^EXECABORT no command was executed.*without MULTI/),
       'ok',
     ]);
   });

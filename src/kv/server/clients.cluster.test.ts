@@ -88,7 +88,7 @@ describe('the built-in RESP client', () => {
       ['CONFIG RESETSTAT', 'OK'],
       ['ROLE', '[master :0 []]'],
       ['TIME', /^\[\d{10} \d+\]$/],
-      ['BLPOP l 0', /^-ERR unknown command 'BLPOP': no command waits here/],
+      ['BLPOP l 0', /^-ERR unknown command 'BLPOP': blocking commands are not supported/],
       ['DBSIZE', /^:\d+$/],
       ['RESET', 'RESET'],
       ['CLIENT GETNAME', 'nil'],

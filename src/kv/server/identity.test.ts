@@ -68,11 +68,11 @@ describe('incarnations', () => {
   test('rejects the directory of another replica, or a corrupt identity file', async () => {
     await storeIncarnation(dir, { ...N1, id: 1 }, 4);
     await expect(nextIncarnation(dir, N1, false, WALL)).rejects.toThrow(
-      /data folder of n2, not of n1/,
+      /data directory of n2, not of n1/,
     );
     await writeFile(join(dir, 'incarnation'), 'what');
     await expect(nextIncarnation(dir, N1, false, WALL)).rejects.toThrow(
-      /does not hold an incarnation/,
+      /does not contain a valid incarnation/,
     );
   });
 });
@@ -98,7 +98,7 @@ describe('the directory lock', () => {
 test('reports a directory that cannot be created in one sentence', async () => {
   await writeFile(join(dir, 'file'), '');
   await expect(makeDataFolder(join(dir, 'file', 'n1'))).rejects.toThrow(
-    /cannot write to the data folder/,
+    /cannot write to the data directory/,
   );
   await makeDataFolder(join(dir, 'a', 'b'));
 });

@@ -82,7 +82,7 @@ const machine: Machine<LedgerState, Note, Note, LedgerCommand, null> = {
   },
   save: () => new Uint8Array(),
   load: () => {
-    throw new Error('never asked of a host');
+    throw new Error('a host never calls this');
   },
   status: (s) => ({
     id: s.config.self,

@@ -123,17 +123,13 @@ test('closes the link to a silent peer, and drops and counts frames that overflo
 
 describe('logs one line and closes the connection for', () => {
   test.each([
+    ['an invalid frame', Buffer.from('GET / HTTP/1.1\r\n\r\n'), 'invalid frame'],
+    ['a frame before HELLO', frame(16, 'x'), 'invalid handshake: expected HELLO'],
+    ['an invalid HELLO', frame(1, 'x'), 'invalid handshake: expected HELLO'],
     [
-      'bytes that are no frame',
-      Buffer.from('GET / HTTP/1.1\r\n\r\n'),
-      'garbage instead of a frame',
-    ],
-    ['a frame before HELLO', frame(16, 'x'), 'garbage instead of HELLO'],
-    ['a HELLO that is none', frame(1, 'x'), 'garbage instead of HELLO'],
-    [
-      'a stranger that announces much',
+      'an oversized frame before authentication',
       frame(1, 'x'.repeat(2000)).subarray(0, 9),
-      'garbage instead of a frame',
+      'invalid frame',
     ],
   ])('%s', async (_what, bytes, reason) => {
     const socket = dial();
@@ -146,9 +142,9 @@ describe('logs one line and closes the connection for', () => {
   });
 
   test.each([
-    ['a message that the protocol does not know', 99, 'garbage in a frame of kind 99'],
-    ['link control that there is not', 9, 'garbage in a frame of kind 9'],
-    ['a PING that is none', 3, 'garbage in a frame of kind 3'],
+    ['an unknown protocol message', 99, 'invalid frame of kind 99'],
+    ['an unknown link control frame', 9, 'invalid frame of kind 9'],
+    ['an invalid PING', 3, 'invalid frame of kind 3'],
   ])('%s on an established link', async (_what, kind, reason) => {
     const { connection, socket } = await peer();
     connection.send(frame(kind, ''));

@@ -119,9 +119,9 @@ describe('an interrupted first boot', () => {
   }
 
   test.each([
-    ['before anything was written', () => undefined],
-    ['in the midst of the first record', (log: Buffer) => log.subarray(0, log.length - 3)],
-    ['before its end was noted', (log: Buffer) => log],
+    ['a crash before any write', () => undefined],
+    ['a crash during the first record', (log: Buffer) => log.subarray(0, log.length - 3)],
+    ['a crash before its completion was recorded', (log: Buffer) => log],
   ])('is repeated after %s, and the acceptor votes', async (_when, left) => {
     const log = left(await wholeLog());
     expect(await nextIncarnation(await folder(0), n1, true, Date.now())).toBe(1);
@@ -167,7 +167,7 @@ describe('the durability contract', () => {
   test('rejects a log that another protocol wrote', async () => {
     await folder(0);
     writeFileSync(join(dir, 'n1', 'log'), groupOf([Buffer.from([200, 1])], 1));
-    await expect(start(1)).rejects.toThrow(/holds records that ledger does not know/);
+    await expect(start(1)).rejects.toThrow(/contains records that are not valid for ledger/);
   });
 });
 
@@ -238,13 +238,13 @@ test('a restarted peer replaces its older link, and its earlier incarnation is r
     onFatal: () => {},
   });
   hosts.push(late);
-  await eventually(async () => lines.some((line) => line.includes('an earlier life of n2')));
+  await eventually(async () => lines.some((line) => line.includes('an earlier incarnation of n2')));
   expect(late.status().links).toEqual([]);
   expect(hosts[0]?.status().links).toMatchObject([{ incarnation: 7 }]);
 });
 
 test.each([
-  [{ secret: 'other' }, 'does not know the secret'],
+  [{ secret: 'other' }, 'wrong cluster secret'],
   [{ cluster: 'other' }, 'another cluster'],
 ])('does not link with %o', async (override, reason) => {
   await start(2, [{}, override]);

@@ -63,7 +63,7 @@ describe('options', () => {
   test('require every acceptor to be a known node', () => {
     const newcomer = '--id 4 --data d --peers 1=127.0.0.1:1,2=127.0.0.1:2,3=127.0.0.1:3';
     expect(parse(`${newcomer} --acceptors 3,1,2`).acceptors).toEqual([0, 1, 2]);
-    expect(() => parse(`${newcomer} --acceptors 1,5`)).toThrow(/names n5, which is neither/);
+    expect(() => parse(`${newcomer} --acceptors 1,5`)).toThrow(/lists n5, which is neither/);
     expect(() => parse(`${newcomer} --acceptors ,`)).toThrow(/at least one/);
   });
 
@@ -82,32 +82,37 @@ describe('options', () => {
     const open = '--id 1 --data d --peers 2=10.0.0.2:7202 --peer-listen 10.0.0.1:7201';
     expect(parse(`${open} --secret-file ${file('secret', 'word\n')}`).secret).toBe('word');
     expect(parse(open, { HERMES_SECRET: 'word' }).secret).toBe('word');
-    expect(() => parse(open)).toThrow(/no secret by which replicas know each other/);
-    expect(() => parse(`${open} --secret-file ${file('none', '\n')}`)).toThrow(/holds no secret/);
+    expect(() => parse(open)).toThrow(/need a secret to authenticate each other/);
+    expect(() => parse(`${open} --secret-file ${file('none', '\n')}`)).toThrow(
+      /does not contain a secret/,
+    );
     expect(parse(`${open} --secret-stdin`).secretFromStdin).toBe(true);
   });
 
   test.each([
-    ['--data d', '--id is missing'],
-    ['--id 1', '--data is missing'],
-    ['--id 0 --data d', '--id takes a number from 1 to 64, not "0"'],
-    ['--id 1.5 --data d', '--id takes a whole number'],
+    ['--data d', '--id is required'],
+    ['--id 1', '--data is required'],
+    ['--id 0 --data d', 'invalid --id "0": expected a number from 1 to 64'],
+    ['--id 1.5 --data d', 'invalid --id "1.5": expected an integer'],
     ['--id 1 --data d --nope', "Unknown option '--nope'"],
-    ['--id 1 --data d --listen x', '--listen takes HOST:PORT, not "x"'],
-    ['--id 1 --data d --listen 1:2:3', '--listen takes HOST:PORT'],
-    ['--id 1 --data d --listen 127.0.0.1:99999', '--listen takes HOST:PORT'],
+    ['--id 1 --data d --listen x', 'invalid --listen "x": expected HOST:PORT'],
+    ['--id 1 --data d --listen 1:2:3', 'invalid --listen "1:2:3": expected HOST:PORT'],
+    ['--id 1 --data d --listen 127.0.0.1:99999', 'invalid --listen "127.0.0.1:99999": expected HOST:PORT'],
     ['--id 1 --data d --peers 1=127.0.0.1:1', 'which is this replica'],
-    ['--id 1 --data d --peers 2=127.0.0.1:1,2=127.0.0.1:1', 'names n2 twice'],
-    ['--id 1 --data d --peers 127.0.0.1:1', '--peers takes NUMBER=HOST:PORT'],
-    ['--id 1 --data d --protocol nope', 'there is no protocol "nope"'],
+    ['--id 1 --data d --peers 2=127.0.0.1:1,2=127.0.0.1:1', 'lists n2 twice'],
+    [
+      '--id 1 --data d --peers 127.0.0.1:1',
+      'invalid --peers entry "127.0.0.1:1": expected NUMBER=HOST:PORT',
+    ],
+    ['--id 1 --data d --protocol nope', 'unknown protocol "nope"'],
     ['--id 1 --data d --bug nope', 'no bug "nope"'],
     ['--id 1 --data d --option nope=1', 'no option "nope"'],
-    ['--id 1 --data d --option o3=maybe', '--option o3 is on or off'],
-    ['--id 1 --data d --time-scale 0', '--time-scale takes a number'],
-    ['--id 1 --data d --cluster \u00fc', '--cluster takes'],
+    ['--id 1 --data d --option o3=maybe', 'invalid --option o3=maybe: expected on or off'],
+    ['--id 1 --data d --time-scale 0', 'invalid --time-scale "0": expected a number'],
+    ['--id 1 --data d --cluster \u00fc', 'invalid --cluster'],
     [`--config ${dir}/absent.json`, 'ENOENT'],
     [`--config ${file('bad.json', '[]')}`, 'not a JSON object'],
-    [`--config ${file('typo.json', '{"idd":1}')}`, 'there is no flag "idd"'],
+    [`--config ${file('typo.json', '{"idd":1}')}`, 'unknown flag "idd"'],
   ])('reject %s with a one-sentence error', (line, message) => {
     expect(() => parse(line)).toThrow(UserError);
     expect(() => parse(line)).toThrow(message);

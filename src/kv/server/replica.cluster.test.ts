@@ -86,19 +86,19 @@ describe('starting and stopping', () => {
     expect((await runToEnd([...args, '--secret-stdin'], 's\n')).code).toBe(0);
     expect(await runToEnd(args)).toMatchObject({
       code: 254,
-      stderr: expect.stringContaining('--bootstrap is for the first start only') as string,
+      stderr: expect.stringContaining('--bootstrap is only for the first start') as string,
     });
   });
 
   test('reports an invalid directory, invalid flags or a corrupt log in one sentence', async () => {
     writeFileSync(join(dir, 'file'), '');
     const cases: [string[], string][] = [
-      [['--id', '1', '--data', join(dir, 'file', 'x')], 'cannot write to the data folder'],
-      [['--id', '1', '--data', '/proc/nowhere'], 'cannot write to the data folder'],
+      [['--id', '1', '--data', join(dir, 'file', 'x')], 'cannot write to the data directory'],
+      [['--id', '1', '--data', '/proc/nowhere'], 'cannot write to the data directory'],
       [['--id', '99', '--data', dir], '--id takes a number from 1 to 64'],
       [
         ['--id', '1', '--data', dir, '--peers', '2=10.1.1.1:1'],
-        'no secret by which replicas know each other',
+        'need a secret to authenticate each other',
       ],
     ];
     for (const [args, message] of cases) {
@@ -214,7 +214,7 @@ describe('links', () => {
     const [n1] = three(trio);
     writeFileSync(join(dir, 'secret'), 'another\n');
     const strangers: [string[], string, string][] = [
-      [['--secret-file', join(dir, 'secret')], '2', 'does not know the secret'],
+      [['--secret-file', join(dir, 'secret')], '2', 'wrong cluster secret'],
       [['--cluster', 'elsewhere'], '2', 'another cluster (\\"elsewhere\\")'],
     ];
     for (const [i, [flags, id, reason]] of strangers.entries()) {

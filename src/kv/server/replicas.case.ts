@@ -200,7 +200,7 @@ export async function eventually(
     }
     await pause(50);
   }
-  throw new Error(`never came true: ${last}\n${more()}`);
+  throw new Error(`the condition never held: ${last}\n${more()}`);
 }
 
 export function pause(ms: number): Promise<void> {

@@ -88,7 +88,7 @@ describe('the log', () => {
       damaged[at] = (damaged[at] as number) ^ 0x10;
       await writeFile(log(), damaged);
       const offset = at < second ? 0 : second;
-      await expect(read()).rejects.toThrow(`${log()} is damaged at offset ${offset}`);
+      await expect(read()).rejects.toThrow(`${log()} is corrupt at offset ${offset}`);
     }
     await expect(read()).rejects.toBeInstanceOf(UserError);
   });

@@ -21,8 +21,9 @@ function judge(history: History, world: World): string | undefined {
   const first = objection(history, world.config.keys);
   if (first === UNDECIDED) return undefined;
   if (first !== undefined && second === undefined)
-    return `the search for tests is content, yet ${first}`;
-  if (second !== undefined && first === undefined) return `the checkers are content, yet ${second}`;
+    return `the reference search accepts the history, but ${first}`;
+  if (second !== undefined && first === undefined)
+    return `the checkers accept the history, but ${second}`;
   return first;
 }
 
@@ -44,7 +45,8 @@ function objection(history: History, kinds: readonly KeyKind[]): string | undefi
     );
     if (verdict.valid === false) return verdict.anomalies[0]?.why;
     if (verdict.valid !== 'unknown' || verdict.reason === 'nothing-to-check') continue;
-    if (verdict.reason !== 'budget') return `the checkers do not know: ${verdict.why}`;
+    if (verdict.reason !== 'budget')
+      return `the verdict of the checkers is unknown: ${verdict.why}`;
     undecided.histories++;
     return UNDECIDED;
   }

@@ -18,7 +18,7 @@ interface Call {
 export function notLinearizable(history: History): string | undefined {
   for (const [key, calls] of callsByKey(history))
     if (!orderable(calls))
-      return `the ${calls.length} operations on key ${key} cannot be put in any order`;
+      return `the ${calls.length} operations on key ${key} are not linearizable`;
   return undefined;
 }
 
@@ -106,7 +106,7 @@ function after(value: Value, { op, answer }: Call): Value | undefined {
     case 'append':
       return fits([...list, op.value], list.length + 1);
     default:
-      throw new TypeError(`not judged here: ${op.f}`);
+      throw new TypeError(`unsupported operation: ${op.f}`);
   }
 }
 

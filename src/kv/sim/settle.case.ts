@@ -77,7 +77,7 @@ function absent(world: World): string | undefined {
   for (const host of world.hosts) {
     const { state } = statusOf(world, host);
     if (host.up && !AT_REST.has(state))
-      return `${nodeName(host.id)} is ${state} after everything healed`;
+      return `${nodeName(host.id)} is ${state} after all faults were healed`;
   }
   return undefined;
 }
@@ -92,7 +92,7 @@ function statusOf(world: World, host: Host): MachineStatus {
 
 function unanswered(world: World): string | undefined {
   for (const [id, { node, op }] of world.ledger.open)
-    return `request ${id} (${op.f} k${op.key} at ${nodeName(node)}) has no answer after everything healed`;
+    return `request ${id} (${op.f} k${op.key} at ${nodeName(node)}) has no response after all faults were healed`;
   return undefined;
 }
 
@@ -104,7 +104,7 @@ function unrest(world: World, restful: ReadonlySet<string>): string | undefined 
     if (standing === 'lost' || standing === 'left') continue;
     for (const [state, count] of Object.entries(keys))
       if (count > 0 && !NO_STATES.has(state) && !restful.has(state))
-        return `${nodeName(host.id)} has ${count} key(s) in state ${state} after everything healed`;
+        return `${nodeName(host.id)} has ${count} key(s) in state ${state} after all faults were healed`;
   }
   return undefined;
 }

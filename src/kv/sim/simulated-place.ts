@@ -1,4 +1,4 @@
-/** A simulated cluster, as the fault engine sees it. */
+/** The fault engine's interface to a simulated cluster. */
 import { nodeId } from '../../base/node-name.ts';
 import type { NodeId, NodeName, NodeStatus } from '../../base/operation.ts';
 import type { Fault } from '../../harness/nemesis/fault.ts';
@@ -45,7 +45,7 @@ export class SimulatedPlace implements Place {
   }
 
   serves(): Work<boolean> {
-    return now(() => true); // not asked: simulated nodes have statuses
+    return now(() => true); // This is never called, because simulated nodes report a status.
   }
 
   pause(node: NodeName, fault: number): Work<boolean> {
@@ -71,19 +71,19 @@ function linksOf(network: FaultyNetwork): Links {
       now(() => {
         const { kind, shape, links } = fault as Fault;
         if (!network.apply(fault as Fault) && links.length > 0)
-          throw new Error(`nothing here can carry out "${kind}:${shape}"`);
+          throw new Error(`The simulator does not support the fault "${kind}:${shape}"`);
       }),
     calm: (id) => now(() => ({ counters: network.undo(id) })),
     reset: (links) => now(() => network.disconnect(links)),
   };
 }
 
-/** A fault of clocks or disks that is on. */
+/** An active clock or disk fault. */
 interface On {
   readonly id: number;
   readonly effect: ProgramEffect;
   readonly nodes: readonly NodeName[];
-  /** Measures its effect since it began. */
+  /** Measures its effect since it was injected. */
   readonly measure: () => Counters;
 }
 
@@ -104,7 +104,8 @@ class SimulatedPrograms implements Programs {
   #disturb(fault: Struck, names: readonly NodeName[]): Counters {
     const { id, kind, shape, params } = fault as Fault;
     const effect = shapeOf({ kind, shape })?.inside?.(params);
-    if (effect === undefined) throw new Error(`nothing here can carry out "${kind}:${shape}"`);
+    if (effect === undefined)
+      throw new Error(`The simulator does not support the fault "${kind}:${shape}"`);
     const isClock = 'clock' in effect;
     const nodes = isClock ? names.filter((node) => this.#nodes.isUp(node)) : names;
     const measure = isClock ? this.#clocks(nodes, effect) : this.#disks(nodes);
@@ -127,7 +128,7 @@ class SimulatedPrograms implements Programs {
     return counters;
   }
 
-  /** The largest change of any of the clocks' errors. */
+  /** Returns a function that measures the largest change in any clock's error. */
   #clocks(nodes: readonly NodeName[], effect: ClockEffect): On['measure'] {
     if (effect.clock === 'skew')
       return () => (nodes.length === 0 ? {} : { wallMovedMs: Math.abs(effect.offsetMs) });

@@ -70,7 +70,7 @@ function evaluate(old: Bytes | null, command: Command): { result: Result; value?
     case 'delete':
       return { result: { type: 'integer', value: old === null ? 0n : 1n }, value: null };
     case 'edit':
-      throw new Error('it holds no collections');
+      throw new Error('collections are not supported');
   }
 }
 
@@ -176,14 +176,14 @@ export const TINY: Protocol<State, Message, Entry, never, { writes: number }> = 
       'writes-kept': ({ nodes, ghost }) => {
         const holder = nodes.find((s) => s.config.self === 0);
         return holder && holder.writes < ghost.writes
-          ? `${ghost.writes} writes were on disk, ${holder.writes} are left`
+          ? `${ghost.writes} writes were durable, but only ${holder.writes} remain`
           : undefined;
       },
     },
   },
   messages: { kinds: ['ASK', 'ANSWER'], encode: () => 16, decode: () => undefined },
   records: { encode: () => {}, decode: () => undefined },
-  timing: { retransmitUs: { us: 100_000, about: 'until it asks again' } },
+  timing: { retransmitUs: { us: 100_000, about: 'retransmission timeout' } },
   show: (m) =>
     m.kind === 'ASK' ? `ASK ${m.command.f} ${m.command.key}` : `ANSWER ${m.key} ${m.result.type}`,
   peek: (s, key) => {

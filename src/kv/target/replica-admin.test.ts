@@ -82,8 +82,8 @@ test("verifies the replica's identity once per connection, before any other comm
 test.each([
   ['{"cluster":"theirs","name":"n2"}', 'another cluster'],
   ['{"cluster":"mine","name":"n3"}', 'n3 of the same cluster'],
-  ['not json', 'no replica of ours'],
-  [undefined, 'no replica of ours'],
+  ['not json', 'a server that is not a hermes replica'],
+  [undefined, 'a server that is not a hermes replica'],
 ])('sends no further command to %s', async (who, found) => {
   const { fake, node } = await at(who);
   const asked = [

@@ -1,7 +1,7 @@
 /**
- * The traces of all replicas of a run as one file: in the order of time, counted from the beginning of
- * the run, keys by the names that clients know them by, receipts paired with sends, and what clients
- * and faults did in between. Line by line: no trace is too long for the memory.
+ * Merges the traces of all replicas of a run into one file, ordered by time since the start of the run. Keys are
+ * renamed as clients know them, receives are paired with sends, and client and fault events are interleaved. The files
+ * are streamed, so a trace need not fit in memory.
  */
 import { createReadStream, createWriteStream } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
@@ -16,14 +16,14 @@ import { Pairing } from './pairing.ts';
 import { parseTraceLine } from './parse-trace.ts';
 
 export interface GatherOptions {
-  /** Monotonic time of this machine at which the run began, µs. */
+  /** The monotonic time at which the run started, in µs. */
   readonly beganUs: number;
-  /** What the replicas put before the number of a key. */
+  /** The prefix of the keys in the replicas' traces. */
   readonly keyPrefix: string;
   readonly history?: Pick<History, 'events' | 'nemesis'>;
 }
 
-/** Gathers the traces in the folder `nodes` into the file `to`, and removes them. */
+/** Merges the traces in the directory `nodes` into the file `to`, and removes them. */
 export async function gatherTrace(
   nodes: string,
   to: string,
@@ -40,7 +40,7 @@ export async function gatherTrace(
   await Promise.all(files.map((file) => rm(file)));
 }
 
-/** The events of several replicas' files as one trace. */
+/** Yields the events of several replicas' files as one trace. */
 export async function* gathered(
   files: readonly string[],
   options: GatherOptions,
@@ -51,11 +51,11 @@ export async function* gathered(
   for await (const event of merged(sources)) for (const told of pairing.take(event)) yield told;
 }
 
-/** Lines of a file that are events. `keyPrefix`: what keys begin with there, instead of `k`. */
+/** Yields the events in a file. Keys that start with `keyPrefix` are renamed to start with `k`. */
 export async function* traceLines(path: string, keyPrefix = ''): AsyncGenerator<TraceEvent> {
   const lines = createInterface({ input: createReadStream(path), crlfDelay: Infinity });
   for await (const line of lines) {
-    // This changes printed keys only: bytes of steps are base64, which has no colon.
+    // This affects only displayed keys, because the recorded bytes are base64, which has no colon.
     const plain = keyPrefix.endsWith(':') ? line.replaceAll(keyPrefix, 'k') : line;
     const event = parseTraceLine(plain);
     if (event !== undefined) yield event;
@@ -78,7 +78,7 @@ async function* iterate(events: readonly TraceEvent[]): AsyncGenerator<TraceEven
   yield* events;
 }
 
-/** Merges the sources by time; at equal times the source that is named first comes first. */
+/** Merges the sources by time. On a tie, the earlier source comes first. */
 async function* merged(sources: readonly AsyncGenerator<TraceEvent>[]): AsyncGenerator<TraceEvent> {
   const heads = await Promise.all(
     sources.map(async (source) => ({ source, next: await source.next() })),
@@ -90,7 +90,7 @@ async function* merged(sources: readonly AsyncGenerator<TraceEvent>[]): AsyncGen
         first = head;
     if (first === undefined) return;
     yield first.next.value as TraceEvent;
-    // One after the other by design: the next line decides what comes next.
+    // The reads are sequential because the next line determines which source is read next.
     first.next = await first.source.next();
   }
 }

@@ -186,12 +186,12 @@ test('detects a missing input, a missing output and an unknown protocol', () => 
   const input = replica.events.slice(0, asked).findLastIndex(({ type }) => type === 'input');
   const output = replica.events.findIndex(({ type }, i) => type === 'output' && i > asked);
   const without = (at: number): Taken => again(replica.events.filter((_, i) => i !== at));
-  expect(without(input).deviations[0]?.what).toBe('an output without an input');
-  expect(without(output).deviations[0]?.what).toBe('the output of the step before is missing');
+  expect(without(input).deviations[0]?.what).toBe('an output has no matching input');
+  expect(without(output).deviations[0]?.what).toBe('the output of the previous step is missing');
   const foreign = replica.events.map((event) =>
     event.type === 'boot' ? { ...event, protocol: 'nobody' } : event,
   );
-  expect(again(foreign).deviations[0]?.what).toBe('there is no protocol "nobody"');
+  expect(again(foreign).deviations[0]?.what).toBe('unknown protocol "nobody"');
 });
 
 test('detects a read that returned a different value', () => {

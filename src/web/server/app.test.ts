@@ -101,7 +101,7 @@ test('lists Jepsen tests and marks corrupt runs as broken', async () => {
   await mkdir(join(store, 'set/20261205T120000Z-5'), { recursive: true });
   const runs = await new StoredRuns(store).all();
   expect(runs.slice(0, 3)).toMatchObject([
-    { id: 'set/20261205T120000Z-5', broken: 'there is no history in it' },
+    { id: 'set/20261205T120000Z-5', broken: 'the history is missing' },
     { id: 'set/20261204T120000Z-4', broken: 'results.json breaks off' },
     { startedAt: '2026-12-03T09:00:00.000Z', workload: 'etcd', valid: false, foreign: true },
   ]);

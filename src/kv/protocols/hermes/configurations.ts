@@ -9,8 +9,8 @@ export interface Row {
 }
 
 /**
- * The explored configurations; docs/internals/protocol.md lists the rules that they cover. The abstract model had one key,
- * different ghost state, no retransmitted INVs and no reduction, so its counts are comparable only in magnitude.
+ * The explored configurations; docs/internals/protocol.md lists the rules that they cover. The abstract model had one
+ * key, different ghost state, no retransmitted INVs and no reduction, so its counts are comparable only in magnitude.
  */
 export const ROWS: readonly Row[] = [
   { name: '2-w11', rules: 557, states: 164 },

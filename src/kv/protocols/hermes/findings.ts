@@ -1,6 +1,6 @@
 /**
- * The bugs in the published protocol and the rules that fix them here (docs/reference/findings.md). Each finding corresponds to
- * one or two injectable bugs; enabling all of them yields the published protocol.
+ * The bugs in the published protocol and the rules that fix them here (docs/reference/findings.md). Each finding
+ * corresponds to one or two injectable bugs; enabling all of them yields the published protocol.
  */
 import type { HermesBug } from './bugs.ts';
 

@@ -44,14 +44,26 @@ const TRANS = ['nodes 2', 'n1 set k a', 'n2 set k b', 'deliver INV n2 n1'];
 describe('invalid states', () => {
   test.each<[string, string[], string, (rec: KeyRec) => void, string]>([
     [
-      'other value',
+      'a different value',
       VALID,
       'n2',
       (r) => (r.value = Buffer.from('b')),
       'I1: k is Valid with 2.0="a" at n1 and 2.0="b" at n2',
     ],
-    ['other value', VALID, 'n2', (r) => (r.value = null), 'I2: k 2.0 stands for two values at n2'],
-    ['other flag', VALID, 'n2', (r) => (r.rmw = true), 'I2: k 2.0 changed its rmw flag at n2'],
+    [
+      'a different value',
+      VALID,
+      'n2',
+      (r) => (r.value = null),
+      'I2: k 2.0 has two different values at n2',
+    ],
+    [
+      'a different flag',
+      VALID,
+      'n2',
+      (r) => (r.rmw = true),
+      'I2: k 2.0 changed its rmw flag at n2',
+    ],
     [
       'unknown timestamp',
       VALID,
@@ -78,46 +90,64 @@ describe('invalid states', () => {
       VALID,
       'n2',
       (r) => (r.ts = { v: 1, c: 1, g: 1 }),
-      'I8: k 2.0 was seen, but n2 would answer 1.1',
+      'I8: k 2.0 was observed, but n2 would return 1.1',
     ],
     [
       'lost record',
       VALID,
       'n2',
       (r) => (r.ts = { v: 0, c: 0, g: 0 }),
-      'I8: k 2.0 was seen, but n2 would answer 0',
+      'I8: k 2.0 was observed, but n2 would return 0',
     ],
     [
-      'pending above',
+      'a pending update above the key',
       TRANS,
       'n1',
       (r) => (r.ts = { v: 1, c: 0, g: 1 }),
-      'I3: k at n1: the pending update is above the key',
+      'I3: k at n1: the pending update has a higher timestamp than the key',
     ],
-    ['W of another', TRANS, 'n1', (r) => (r.state = 'W'), 'I3: k at n1: W without its update'],
-    ['V while writing', WRITING, 'n1', (r) => (r.state = 'V'), 'I3: k at n1: V without its update'],
-    ['R of a write', WRITING, 'n1', (r) => (r.state = 'R'), 'I3: k at n1: W and R mixed up'],
+    [
+      'state W for another timestamp',
+      TRANS,
+      'n1',
+      (r) => (r.state = 'W'),
+      'I3: k at n1: state W does not match the pending update',
+    ],
+    ['V while writing', WRITING, 'n1', (r) => (r.state = 'V'), 'I3: k at n1: state V does not match the pending update'],
+    [
+      'R of a write',
+      WRITING,
+      'n1',
+      (r) => (r.state = 'R'),
+      'I3: k at n1: states W and R are swapped',
+    ],
     [
       'overtaken RMW',
       TRANS,
       'n1',
       (r) => (r.pend = { ...r.pend!, kind: 'rmw' }),
-      'I3: k at n1: overtaken rmw',
+      'I3: k at n1: a superseded rmw is still pending',
     ],
-    ['doomed in V', VALID, 'n1', doom, 'I3: k at n1: Valid, and a read-modify-write still doomed'],
     [
-      'doomed twice',
+      'a doomed RMW in state V',
+      VALID,
+      'n1',
+      doom,
+      'I3: k at n1: the key is Valid but still has a doomed read-modify-write',
+    ],
+    [
+      'a pending RMW alongside a doomed one',
       ['nodes 2', 'n1 append k a'],
       'n1',
       doom,
-      'I3: k at n1: a read-modify-write beside a doomed one',
+      'I3: k at n1: a read-modify-write is pending alongside a doomed one',
     ],
     [
-      'doomed by nothing',
+      'an RMW doomed without a higher timestamp',
       ['nodes 2', 'n2 set k b', 'deliver INV n2 n1'],
       'n1',
       (r) => doom(r, 9),
-      'I3: k at n1: doomed by nothing higher',
+      'I3: k at n1: a read-modify-write is doomed without a higher timestamp',
     ],
   ])('%s: %#', (_name, commands, node, spoil, line) => {
     expect(spoiled(commands, node, spoil)).toContain(`!! ${line}`);
@@ -127,7 +157,7 @@ describe('invalid states', () => {
     const script = new Script(hermes);
     for (const command of ['nodes 2', 'n1 set k a']) script.run(command);
     (script.state('n1') as ReplicaState<unknown>).core.installed = undefined;
-    expect(script.run('state')).toContain('!! I11: n1 is no full member, but k is W there');
+    expect(script.run('state')).toContain('!! I11: n1 is not a full member, but has k in state W');
   });
 });
 
@@ -165,7 +195,7 @@ describe('invalid events', () => {
 
   test('reports a duplicate response (I12)', () => {
     const g = told([0, invoke], [0, answered('ok')], [0, answered('ok')]);
-    expect(g.broken.get('I12')).toBe('request 1 was answered twice at 0');
+    expect(g.broken.get('I12')).toBe('request 1 received two responses at 0');
   });
 
   test('reports a read without a lease or outside any view (I11)', () => {
@@ -189,7 +219,7 @@ describe('invalid events', () => {
   test('reports a failed update that becomes Valid (I7)', () => {
     const validate: ProtocolEvent = { type: 'validate', key: 'k', ts: '2.0' };
     const g = told([0, invoke], [0, issue('2.0', 2)], [0, answered('fail')], [1, validate]);
-    expect(g.broken.get('I7')).toBe('k 2.0 failed, yet it is valid');
+    expect(g.broken.get('I7')).toBe('k 2.0 was validated although it failed');
   });
 
   test('ignores events for unknown updates and requests', () => {
@@ -218,22 +248,37 @@ describe('views and leases', () => {
 
   test.each<[string, [number, ProtocolEvent][], string, RegExp]>([
     ['two views of one epoch', [chosen(two), chosen({ ...two, full: one.full })], 'M1', /epoch 2/],
-    ['another one is installed', [chosen(one), install({ ...one, full: [] })], 'M1', /epoch 1/],
-    ['nobody chose it', [chosen(one), install(two)], 'M1', /never chosen/],
-    ['nobody has the data', [chosen(one), chosen({ ...two, full: [] })], 'M3', /no full member/],
     [
-      'a ref returns',
-      [chosen({ ...two, epoch: 1 }), chosen({ ...one, epoch: 2 })],
+      'a different view is installed',
+      [chosen(one), install({ ...one, full: [] })],
+      'M1',
+      /epoch 1/,
+    ],
+    ['an installed view was never chosen', [chosen(one), install(two)], 'M1', /never chosen/],
+    [
+      'no previous full member remains',
+      [chosen(one), chosen({ ...two, full: [] })],
       'M3',
-      /1\/1 returned/,
+      /no full member/,
     ],
     [
-      'a highest incarnation falls',
+      'a removed incarnation rejoins',
+      [chosen({ ...two, epoch: 1 }), chosen({ ...one, epoch: 2 })],
+      'M3',
+      /1\/1 rejoined/,
+    ],
+    [
+      'a highest incarnation decreases',
       [chosen(one), chosen({ ...two, maxInc: { 0: 1 } })],
       'M3',
       /incarnation of 1/,
     ],
-    ['a generation falls', [chosen(one), chosen({ ...two, gen: { 0: 0 } })], 'M3', /generation/],
+    [
+      'a generation decreases',
+      [chosen(one), chosen({ ...two, gen: { 0: 0 } })],
+      'M3',
+      /generation/,
+    ],
   ])('%s', (_, events, id, text) => {
     expect(told(...events).broken.get(id)).toMatch(text);
   });
@@ -271,8 +316,8 @@ describe('views and leases', () => {
     node.core.leaseUntilUs = 60;
     hermesGhost.on(g, 0, chosen(two)[1]);
     hermesGhost.on(g, 1, { type: 'lease', detail: { self, from: 0, untilUs: 101 } });
-    expect(check('M2')).toBe('n2 has a lease, but is no full member in epoch 2');
-    expect(check('M4')).toBe('n2 counts a grant of n1 1 µs too long');
+    expect(check('M2')).toBe('n2 has a lease but is not a full member in epoch 2');
+    expect(check('M4')).toBe('n2 uses a grant from n1 for 1 µs too long');
     hermesGhost.on(g, 1, { type: 'retire', detail: self });
     expect(check('M4')).toBeUndefined();
     node.core.leaseUntilUs = 50;

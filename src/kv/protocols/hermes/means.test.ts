@@ -9,7 +9,7 @@ test('has an explanation for every invariant', () => {
 });
 
 test('names the node from the violation message', () => {
-  expect(means('I8', 'k3 4.1 was seen, but n4 would answer 3.2')).toBe(
-    'n4 would answer with an older value than one already seen',
+  expect(means('I8', 'k3 4.1 was observed, but n4 would return 3.2')).toBe(
+    'n4 would return a value older than one that was already observed',
   );
 });

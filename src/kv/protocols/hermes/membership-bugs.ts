@@ -1,7 +1,7 @@
 /**
  * The injectable bugs of views, leases and rejoining. Each disables one rule, and they require `reliableMembership`.
- * `zoo` is the number in the bug table of docs/internals/protocol.md. `cached-clock` is implemented in the host, which reads the
- * clock for each step (`kv/server/replica-host.ts`).
+ * `zoo` is the number in the bug table of docs/internals/protocol.md. `cached-clock` is implemented in the host, which
+ * reads the clock for each step (`kv/server/replica-host.ts`).
  */
 import { BUSY, type BugInfo, WAITS_FOR_EVER } from '../bug-info.ts';
 

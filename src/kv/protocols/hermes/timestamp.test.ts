@@ -58,5 +58,5 @@ test('round-trips timestamps through distinct strings', () => {
   );
   expect(printTs({ v: 2, c: 1, g: 1 })).toBe('2.1');
   expect(printTs({ v: 2, c: 1, g: 3 })).toBe('2.1/3');
-  expect(() => parseTs('2')).toThrow('not a timestamp: 2');
+  expect(() => parseTs('2')).toThrow('Invalid timestamp: 2');
 });

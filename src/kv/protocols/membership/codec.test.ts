@@ -110,9 +110,9 @@ describe('messages', () => {
   });
 
   test.each<[string, (w: Writer) => void]>([
-    ['an id that no cluster has', (w) => [1, 1, 1, 64, 0].forEach((x) => w.uint(x))],
-    ['flags that mean nothing', (w) => [1, 1, 0, 8].forEach((x) => w.uint(x))],
-    ['more ids than a cluster has', (w) => [1, 1, 65].forEach((x) => w.uint(x))],
+    ['an id that is out of range', (w) => [1, 1, 1, 64, 0].forEach((x) => w.uint(x))],
+    ['unknown flags', (w) => [1, 1, 0, 8].forEach((x) => w.uint(x))],
+    ['too many ids', (w) => [1, 1, 65].forEach((x) => w.uint(x))],
   ])('rejects a heartbeat with %s', (_, write) => {
     const w = new Writer();
     write(w);

@@ -15,7 +15,7 @@ describe('valid views', () => {
     ['a removal', one, nextView(one, [ref(0), ref(1)])],
     ['a replacement in one view', one, two],
     ['a promotion', two, nextView(two, [ref(0), ref(1), ref(2, 2)])],
-    ['a shadow that goes', two, nextView(two, [ref(0), ref(1)])],
+    ['the removal of a shadow', two, nextView(two, [ref(0), ref(1)])],
     [
       'removal, promotion and join at once',
       two,
@@ -31,16 +31,21 @@ describe('invalid views', () => {
   test.each<[string, View, View, RegExp]>([
     ['a skipped epoch', one, { ...good, epoch: 3 }, /next epoch/],
     ['an empty view', one, nextView(one, []), /no full member$/],
-    ['nobody who has the data (N16)', two, nextView(two, [ref(2, 2)]), /lost/],
+    ['no member that has the data (N16)', two, nextView(two, [ref(2, 2)]), /lost/],
     ['a full member that never copied (N14)', one, nextView(one, [ref(0), ref(3)]), /shadow/],
-    ['a full member that becomes a shadow', one, nextView(one, [ref(0)], [ref(1)]), /back/],
+    ['a full member that becomes a shadow', one, nextView(one, [ref(0)], [ref(1)]), /demoted/],
     [
-      'two refs of one id',
+      'two incarnations of one id',
       two,
       { ...nextView(two, [ref(0)], [ref(2, 2)]), full: [ref(0), ref(0, 2)] },
-      /two members of one id/,
+      /two members have the same id/,
     ],
-    ['a ref that was in a view (N9)', good, nextView(good, [ref(0)], [ref(2)]), /before under/],
+    [
+      'an incarnation that was removed earlier (N9)',
+      good,
+      nextView(good, [ref(0)], [ref(2)]),
+      /has already been in a view/,
+    ],
     [
       'a generation that changed',
       one,
@@ -53,9 +58,14 @@ describe('invalid views', () => {
       { ...nextView(one, [ref(0)], [ref(1, 2)]), gen: { 0: 1, 1: 1 } },
       /generation of n2/,
     ],
-    ['a highest incarnation that fell', one, { ...good, maxInc: { 0: 1, 1: 1 } }, /of n3 is wrong/],
     [
-      'one that was made up',
+      'a highest incarnation that decreased',
+      one,
+      { ...good, maxInc: { 0: 1, 1: 1 } },
+      /of n3 is wrong/,
+    ],
+    [
+      'a highest incarnation that no member has',
       one,
       { ...good, maxInc: { ...good.maxInc, 1: 9 } },
       /incarnation of n2 is wrong/,

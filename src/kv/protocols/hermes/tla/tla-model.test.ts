@@ -76,7 +76,9 @@ function looks(search: Search): string[] {
   });
 }
 
-/** The actions in which our rules differ from the specification, and the resulting state counts (docs/internals/tla.md). */
+/**
+ * The actions in which our rules differ from the specification, and the resulting state counts (docs/internals/tla.md).
+ */
 const BRIDGED: readonly (readonly [string, Partial<TlaBounds>, number])[] = [
   ['tla-2x2', { without: ['write-plus-one'] }, 31],
   ['tla-2x2', { without: ['complete-on-higher-val'] }, 178],
