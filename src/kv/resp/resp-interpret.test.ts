@@ -80,7 +80,9 @@ describe('translating requests into commands', () => {
     ['NOPE a', "ERR unknown command 'NOPE', with args beginning with: 'a' "],
     [
       'LINSERT l BEFORE a b',
-      expect.stringMatching(/^ERR unknown command 'LINSERT': the supported list commands are LPUSH, RPUSH, /),
+      expect.stringMatching(
+        /^ERR unknown command 'LINSERT': the supported list commands are LPUSH, RPUSH, /,
+      ),
     ],
     ['expire k 10', "ERR unknown command 'expire': key expiry is not supported"],
     ['CLUSTER INFO', 'ERR This instance has cluster support disabled'],

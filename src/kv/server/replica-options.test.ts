@@ -97,7 +97,10 @@ describe('options', () => {
     ['--id 1 --data d --nope', "Unknown option '--nope'"],
     ['--id 1 --data d --listen x', 'invalid --listen "x": expected HOST:PORT'],
     ['--id 1 --data d --listen 1:2:3', 'invalid --listen "1:2:3": expected HOST:PORT'],
-    ['--id 1 --data d --listen 127.0.0.1:99999', 'invalid --listen "127.0.0.1:99999": expected HOST:PORT'],
+    [
+      '--id 1 --data d --listen 127.0.0.1:99999',
+      'invalid --listen "127.0.0.1:99999": expected HOST:PORT',
+    ],
     ['--id 1 --data d --peers 1=127.0.0.1:1', 'which is this replica'],
     ['--id 1 --data d --peers 2=127.0.0.1:1,2=127.0.0.1:1', 'lists n2 twice'],
     [

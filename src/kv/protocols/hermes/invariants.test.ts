@@ -113,7 +113,13 @@ describe('invalid states', () => {
       (r) => (r.state = 'W'),
       'I3: k at n1: state W does not match the pending update',
     ],
-    ['V while writing', WRITING, 'n1', (r) => (r.state = 'V'), 'I3: k at n1: state V does not match the pending update'],
+    [
+      'V while writing',
+      WRITING,
+      'n1',
+      (r) => (r.state = 'V'),
+      'I3: k at n1: state V does not match the pending update',
+    ],
     [
       'R of a write',
       WRITING,
