@@ -68,5 +68,7 @@ test('reads Windows text encodings, and does not mistake other files for scenari
   await expect(read('[{"type":"Start","id":0,"count":1},{"type":"Stop","id":0}]')).rejects.toThrow(
     'Step 2 of the scenario has the unknown type "Stop"',
   );
-  await expect(read('[{"type":"Sleep"}]')).rejects.toThrow('needs a non-negative integer as its ms');
+  await expect(read('[{"type":"Sleep"}]')).rejects.toThrow(
+    'needs a non-negative integer as its ms',
+  );
 });
