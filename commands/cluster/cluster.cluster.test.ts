@@ -85,7 +85,7 @@ describe.each(kinds)('hermes cluster, %s', (kind) => {
     expect(await ask(n3, 'GET', 'greeting')).toBe('hello');
 
     const cut = await says('partition', 'n1', '/', 'n2', 'n3', '--name', kind);
-    expect(cut).toMatch(new RegExp(`end it: .* cluster heal --name ${kind}`));
+    expect(cut).toMatch(new RegExp(`to heal it: .* cluster heal --name ${kind}`));
     expect(await says('status', '--name', kind)).toMatch(/partition links \{n1 \| n2 n3\}/);
     // Once its lease expires, the node rejects requests immediately.
     expect(await ask(n1, 'SET', 'lonely', 'cut')).toMatch(/^-(UNKNOWN|NOTSERVING|EXPIRED)$/);
@@ -155,7 +155,7 @@ describe.each(kinds)('hermes cluster, members, %s', (kind) => {
     expect(await states(kind)).toEqual(['n1 serving', 'n2 serving', 'n3 serving', 'n4 left']);
     expect(await run(kind, 'join', '--node', 'n4')).toMatch(/^✔ n4 has joined: .*n4}   1 key /);
 
-    expect(await run(kind, 'leave', 'n1')).toMatch(/^✔ n1 has left: .*\n.*program goes on/);
+    expect(await run(kind, 'leave', 'n1')).toMatch(/^✔ n1 has left: .*\n.*process keeps running/);
     expect(await ask(n1, 'GET', 'k')).toBe('-NOTMEMBER');
     expect(await run(kind, 'join', '--node', 'n1')).toMatch(/^✔ n1 has joined/);
     expect(await ask(n1, 'GET', 'k')).toBe('v');
@@ -197,7 +197,7 @@ describe('hermes cluster', () => {
       [['up'], /a cluster "default" is already running.*\n.*cluster down/],
       [['up', '--name', '../x'], /Invalid cluster name/],
       [['up', '--name', 'b', '--protocol', 'gossip'], /no protocol "gossip".*\n.*hermes/],
-      [['up', '--name', 'b', '--runtime', 'moon'], /no runtime "moon"/],
+      [['up', '--name', 'b', '--runtime', 'moon'], /unknown runtime "moon"/],
       [['up', '--name', 'b', '--time-scale', '-1'], /expected a positive number/],
       [['status', '--name', 'b'], /no cluster "b".*\n.*Running: default/],
       [['partition', 'n1', '/', 'n9'], /no node n9.*\n.*n1, n2/],

@@ -58,7 +58,7 @@ export function linksConform({ name, open, unavailable }: LinkConformance): void
         const report = await it.inject(shape, {});
         expect(report).toMatchObject({ bitten: false, error: expect.stringMatching(/\w+ \w+/) });
         // The rejected fault must not be active.
-        expect((await it.undo()).error).toMatch(/no fault 1/);
+        expect((await it.undo()).error).toMatch(/fault 1 is not active/);
       });
 
     check('delay', 'delays every write until it is healed', async () => {

@@ -111,7 +111,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
         if (outcome.type === 'ok') return;
         await wait(100);
       }
-      expect.fail(`${node} does not serve`);
+      expect.fail(`${node} is not serving`);
     }
 
     /** Writes fresh keys on the nodes while `work` runs, and returns the acknowledged writes. */

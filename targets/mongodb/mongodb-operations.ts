@@ -9,7 +9,7 @@ import {
 import type { Document } from './bson.ts';
 import { type MongoClient, MongoError } from './mongodb-client.ts';
 
-/** Where the keys of a run are stored. */
+/** The location of a run's keys. */
 export interface MongoKeys {
   readonly database: string;
   /** The name of the run, which prefixes each key. */

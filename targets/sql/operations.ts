@@ -34,7 +34,7 @@ export interface SqlSession {
   close(): void;
 }
 
-/** Where the keys of a run are stored. */
+/** The location of a run's keys. */
 export interface SqlKeys {
   readonly table: string;
   /** The name of the run, which prefixes each key. */

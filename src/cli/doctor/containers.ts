@@ -19,8 +19,8 @@ export async function examineContainers(): Promise<Finding[]> {
     measure: true,
   });
   if (trouble !== undefined) {
-    const mend = trouble.mend === '' ? 'Check the output of: docker info' : trouble.mend;
-    return [fails('clusters', 'docker', trouble.why, mend)];
+    const mend = trouble.fix === '' ? 'Check the output of: docker info' : trouble.fix;
+    return [fails('clusters', 'docker', trouble.reason, mend)];
   }
   const image = imageReady
     ? 'the hermes image is ready'

@@ -145,7 +145,7 @@ describe('containers', () => {
   test('reports a missing engine in one finding, with a fix', async () => {
     probe.docker = {
       ...none,
-      trouble: { why: 'the Docker engine is not responding', mend: 'Start it.' },
+      trouble: { reason: 'the Docker engine is not responding', fix: 'Start it.' },
     };
     expect(await examineContainers()).toEqual([
       {
@@ -157,7 +157,7 @@ describe('containers', () => {
         mend: 'Start it.',
       },
     ]);
-    probe.docker = { ...none, trouble: { why: 'it fell over', mend: '' } };
+    probe.docker = { ...none, trouble: { reason: 'it fell over', fix: '' } };
     expect((await examineContainers())[0]?.mend).toMatch(/docker info/);
   });
 
@@ -196,7 +196,7 @@ describe('containers', () => {
 });
 
 describe('namespaces', () => {
-  const trouble = { why: 'forbidden', mend: 'Allow it.' };
+  const trouble = { reason: 'forbidden', fix: 'Allow it.' };
   const all = {
     network: true,
     drop: true,

@@ -30,8 +30,8 @@ function found({ host, packets }: Seen): Finding {
     return fails(
       'hosts',
       host.name,
-      `runs nodes as plain processes; packet faults are unavailable: ${trouble.why}`,
-      trouble.mend,
+      `runs nodes as plain processes; packet faults are unavailable: ${trouble.reason}`,
+      trouble.fix,
     );
   const by = host.netns?.sudo === true ? ', using sudo' : '';
   return works('hosts', host.name, `runs each node in its own network namespace${by}`);

@@ -24,7 +24,7 @@ export async function examineNamespaces(): Promise<Finding[]> {
   const cluster =
     trouble === undefined
       ? works('clusters', 'netns', `one network namespace per node, ${who(probe)}`)
-      : fails('clusters', 'netns', trouble.why, trouble.mend);
+      : fails('clusters', 'netns', trouble.reason, trouble.fix);
   // If namespaces are unavailable, the individual faults are not listed.
   if (probe.privilege === null) return [cluster];
   const others = probe.privilege === 'root' ? [await otherUsers()] : [];
@@ -39,8 +39,8 @@ async function otherUsers(): Promise<Finding> {
     : fails(
         'clusters',
         'user-namespaces',
-        `unavailable to unprivileged users: ${trouble.why}`,
-        trouble.mend,
+        `unavailable to unprivileged users: ${trouble.reason}`,
+        trouble.fix,
       );
 }
 
@@ -53,12 +53,12 @@ function faults(probe: NetnsProbe): Finding[] {
   const cut =
     drop === true
       ? works('faults', 'iptables', `${probe.iptables}: links can be cut and healed`)
-      : fails('faults', 'iptables', drop.why, drop.mend);
+      : fails('faults', 'iptables', drop.reason, drop.fix);
   const others = Object.entries(FAULTS).map(([ability, [name, says]]) => {
     const found = probe.abilities[ability as Ability];
     return found === true
       ? works('faults', name, says)
-      : fails('faults', name, found.why, found.mend);
+      : fails('faults', name, found.reason, found.fix);
   });
   return [cut, ...others];
 }

@@ -8,7 +8,7 @@
 import type { Random } from '../../base/random.ts';
 import type { Fault } from '../nemesis/fault.ts';
 
-/** How a run's operations are spread over time. */
+/** The strategy for spreading a run's operations over time. */
 export type Pacing = 'bursts' | 'max' | { readonly opsPerSecond: number };
 
 /** A burst of operations, which starts `atNs` after the first operation of the run. */

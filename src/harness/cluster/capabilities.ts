@@ -25,7 +25,7 @@ const NO_PACKETS: Omit<Packets, 'disconnect'> = {
 export function packetsOf({ abilities }: NetnsProbe): Packets {
   return recordOf(PACKET_MEANS, (means) => {
     const found = abilities[means];
-    return found === true || found.why;
+    return found === true || found.reason;
   });
 }
 

@@ -55,7 +55,7 @@ export async function eventually(condition: () => boolean, ms: number): Promise<
 
 /** Returns the reason why the Docker runtime cannot be tested here, if any. */
 export async function noDocker(): Promise<string | undefined> {
-  return (await probeDocker()).trouble?.why;
+  return (await probeDocker()).trouble?.reason;
 }
 
 /** Returns the containers, networks and volumes that this state directory's clusters have on the default engine. */
@@ -66,5 +66,5 @@ export async function onEngine(root: string): Promise<string[]> {
 
 /** Returns the reason why the netns runtime cannot be tested here, if any. */
 export async function noNetns(): Promise<string | undefined> {
-  return netnsTrouble(await probeNetns())?.why;
+  return netnsTrouble(await probeNetns())?.reason;
 }

@@ -253,7 +253,9 @@ describe('protocol guarantees', () => {
     }
     for (const node of ['n2', 'n3']) {
       expect((await it.status(node))?.vote).toBe('lost');
-      await expect(resetNode(it.name, node, WATCH)).rejects.toThrow(/cannot take part.*take it in/);
+      await expect(resetNode(it.name, node, WATCH)).rejects.toThrow(
+        /cannot restore the vote.*take it in/,
+      );
     }
     await it.reset();
     for (const node of ALL) expect(await it.read(node, 1)).toEqual({ type: 'ok', value: null });

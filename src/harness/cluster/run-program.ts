@@ -2,6 +2,7 @@
  * Runs external commands such as `docker` and `ssh`. Code that is shipped to containers and remote hosts cannot import
  * packages, so it uses `netns/tool.ts` instead.
  */
+import { Readable } from 'node:stream';
 import { ToolFailed, toolEnv } from './netns/tool.ts';
 
 export interface RunOptions {
@@ -35,9 +36,9 @@ export async function runProgram(
   { env = process.env, input = '', timeoutMs = 0, signal, onOutput }: RunOptions = {},
 ): Promise<ProgramResult> {
   const { execa } = await import('./execa.ts');
-  const isStream = typeof input !== 'string' && !(input instanceof Uint8Array);
+  const isBuffered = typeof input === 'string' || input instanceof Uint8Array;
   const child = execa(command, args, {
-    ...(isStream ? { stdin: input } : { input }),
+    input: isBuffered ? input : Readable.from(input, { objectMode: false }),
     ...(signal !== undefined && { cancelSignal: signal }),
     env,
     extendEnv: false,

@@ -63,7 +63,7 @@ export async function bestRuntime(): Promise<{ runtime: Runtime; why: string }> 
   const trouble = netnsTrouble(probe);
   return trouble === undefined
     ? { runtime: netnsRuntime, why: 'network namespaces are available' }
-    : { runtime: processRuntime, why: `no network namespaces: ${trouble.why}` };
+    : { runtime: processRuntime, why: `no network namespaces: ${trouble.reason}` };
 }
 
 /**
@@ -110,8 +110,8 @@ async function usable(): Promise<NetnsProbe> {
   const trouble = netnsTrouble(probe);
   if (trouble === undefined) return probe;
   throw new UserError(
-    `network namespaces are unavailable: ${trouble.why}.`,
-    `${trouble.mend} Or use --runtime process, which needs no privileges.`,
+    `network namespaces are unavailable: ${trouble.reason}.`,
+    `${trouble.fix} Or use --runtime process, which needs no privileges.`,
   );
 }
 

@@ -43,7 +43,7 @@ describe('ClusterSession', () => {
     ['absent is ok', READ, async () => null, { type: 'ok', value: null }],
     ['a list is ok', READ, async () => [1, 2], { type: 'ok', value: [1, 2] }],
     ['a result', ADD, async () => 3, { type: 'ok', value: 5, result: 3 }],
-    ['what a write says beside', WRITE, async () => 'OK', { type: 'ok', value: 5 }],
+    ['the return value of a write is ignored', WRITE, async () => 'OK', { type: 'ok', value: 5 }],
     ['a transaction', TXN, async () => [['r', 1, [7]]], { type: 'ok', value: [['r', 1, [7]]] }],
     ['an outcome', WRITE, async () => ({ type: 'info', error: 'x' }), { type: 'info', error: 'x' }],
     [
@@ -70,7 +70,7 @@ describe('ClusterSession', () => {
       () => Promise.reject(new Error('reset')),
       { type: 'fail', error: 'reset' },
     ],
-    ['silence is info', WRITE, () => new Promise(() => {}), { type: 'info', error: 'timeout' }],
+    ['a timeout is info', WRITE, () => new Promise(() => {}), { type: 'info', error: 'timeout' }],
     ['of a read, fail', READ, () => new Promise(() => {}), { type: 'fail', error: 'timeout' }],
   ];
   test.each(cases)('%s (%o)', async (_, op, answer, outcome) => {

@@ -1,41 +1,41 @@
 /**
- * How a later process makes the same target again: `hermes cluster restart` and `fuzz --cluster` work
- * on clusters that another process started.
+ * Records how a target was created, so that later processes can recreate it. Commands such as `hermes cluster restart`
+ * and `fuzz --cluster` operate on clusters that another process started.
  */
 import type { Target } from '../target.ts';
 import { FRAME_FORMAT } from '../wire/frames.ts';
 import type { Frames } from '../cluster/testbed/testbed.ts';
 import type { Build } from './find-program.ts';
 
-/** Names a target so that another process can make the same one, secrets left out. */
+/** Identifies a target so that another process can recreate it. It contains no secrets. */
 export type TargetSpec =
   | { readonly kind: 'replica' | 'hermes'; readonly options: Readonly<Record<string, unknown>> }
   | ModuleSpec
   | { readonly kind: 'other'; readonly name: string };
 
-/** A target from a file, with the way of use and the build that were chosen. */
+/** A target that is loaded from a file, with the chosen mode and build. */
 export interface ModuleSpec {
   readonly kind: 'module';
   readonly path: string;
   readonly name: string;
-  /** Absent: the target's first. */
+  /** The default is the target's first mode. */
   readonly mode?: string;
-  /** Absent: the program that is installed, or that its image has. */
+  /** The default is the installed program, or the one in the image. */
   readonly build?: Build;
-  /** Arguments of its program beside those of the target. */
+  /** Extra arguments for the target's program. */
   readonly args?: readonly string[];
 }
 
 /**
- * What the programs of one cluster share and nobody else may know: told to its holder alone. But for
- * `cluster`, the name that they know it by, which is no secret.
+ * The secrets that a cluster's nodes share, which are passed only to its supervisor. The entry `cluster` is the
+ * cluster's identity and is not confidential.
  */
 export type TargetSecret = Readonly<Record<string, string>>;
 
 const specs = new WeakMap<Target, TargetSpec>();
 const secrets = new WeakMap<Target, TargetSecret>();
 
-/** Notes how the target was made. Returns the target. */
+/** Records how a target was created, and returns the target. */
 export function withSpec<T extends Target>(target: T, spec: TargetSpec, secret?: TargetSecret): T {
   specs.set(target, spec);
   if (secret !== undefined) secrets.set(target, secret);
@@ -46,14 +46,14 @@ export function secretOf(target: Target): TargetSecret | undefined {
   return secrets.get(target);
 }
 
-/** What the programs of this target's cluster know it by; undefined: they have no such name. */
+/** Returns the identity that the cluster's nodes use, if they have one. */
 export function clusterOf(secret: TargetSecret | undefined): string | undefined {
   return secret?.['cluster'];
 }
 
 type ReplicaSpec = Extract<TargetSpec, { readonly kind: 'replica' | 'hermes' }>;
 
-/** Does it name replicas of our own? Older versions wrote `hermes` for them, whatever their protocol. */
+/** Returns whether a spec refers to the built-in store. Older versions stored the kind `hermes` for every protocol. */
 export function isReplica(spec: TargetSpec): spec is ReplicaSpec {
   return spec.kind === 'replica' || spec.kind === 'hermes';
 }
@@ -62,7 +62,7 @@ export function specOf(target: Target): TargetSpec {
   return specs.get(target) ?? { kind: 'other', name: target.name };
 }
 
-/** What the link proxy, in another process, must know of the target's frames. */
+/** Describes the target's frame format for a link proxy in another process. */
 export function framesOf(target: Target): Frames {
   if (target.frames === undefined) return null;
   if (target.frames === FRAME_FORMAT) return 'replica';

@@ -117,12 +117,12 @@ describe('replies', () => {
   test.each([
     ['no type', 'hello\r\n'],
     ['a line without CR', '+OK\n'],
-    ['a length that is none', '$abc\r\n'],
+    ['an invalid length', '$abc\r\n'],
     ['a length beyond the limit', `$${MAX_BULK_BYTES * 2 + 1}\r\n`],
     ['too many items', '*9999999\r\n'],
-    ['a string longer than it says', '$1\r\nabc\r\n'],
-    ['nested without end', '*1\r\n'.repeat(40)],
-    ['an integer that is none', ':1x\r\n'],
+    ['a string longer than its length', '$1\r\nabc\r\n'],
+    ['excessive nesting', '*1\r\n'.repeat(40)],
+    ['an invalid integer', ':1x\r\n'],
   ])('rejects malformed input: %s', (_what, text) => {
     expect(() => read([Buffer.from(text)])).toThrow(RespError);
   });

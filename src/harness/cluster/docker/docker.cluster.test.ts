@@ -247,7 +247,7 @@ describe.skipIf(trouble !== undefined)(`user errors${why}`, () => {
     try {
       await engine.call(['start', made.trim()]);
       const { message } = await trying(openContainers(freshName(), {}, 9_990));
-      expect(message).toMatch(/port 9992 is taken/);
+      expect(message).toMatch(/port 9992 is in use/);
     } finally {
       await engine.call(['rm', '--force', made.trim()]);
     }

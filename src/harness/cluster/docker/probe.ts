@@ -60,7 +60,7 @@ export async function probeDocker({ measure = false } = {}): Promise<DockerProbe
   } catch (error) {
     const { message, hint } =
       error instanceof UserError ? error : new UserError((error as Error).message);
-    const trouble = { why: message.replace(/\.$/, ''), mend: hint ?? '' };
+    const trouble = { reason: message.replace(/\.$/, ''), fix: hint ?? '' };
     return { ...NOTHING, trouble };
   }
 }

@@ -28,8 +28,8 @@ export async function hostsRuntime(
   const [first] = lacking;
   if (wanted === 'netns' && first !== undefined)
     throw new UserError(
-      `${first.name} does not support network namespaces: ${first.why}.`,
-      `On ${first.name}: ${first.mend} Alternatively, use --runtime process, which needs no privileges.`,
+      `${first.name} does not support network namespaces: ${first.reason}.`,
+      `On ${first.name}: ${first.fix} Alternatively, use --runtime process, which needs no privileges.`,
     );
   if (wanted === 'process') return { runtime: runtimeOn(hosts, undefined, PLAIN), why: 'as asked' };
   if (first === undefined)
@@ -37,7 +37,7 @@ export async function hostsRuntime(
       runtime: runtimeOn(hosts, packetsOfAll(hosts)),
       why: 'all hosts support network namespaces',
     };
-  const why = `no network namespaces on ${first.name}: ${first.why}`;
+  const why = `no network namespaces on ${first.name}: ${first.reason}`;
   return { runtime: runtimeOn(hosts, undefined, why), why };
 }
 
@@ -62,7 +62,7 @@ function runtimeOn(seen: readonly Seen[], packets: Packets | undefined, none?: s
 function troubleOf({
   host,
   packets,
-}: Seen): { name: string; why: string; mend: string } | undefined {
+}: Seen): { name: string; reason: string; fix: string } | undefined {
   const trouble = packets && netnsTrouble(packets);
   return trouble && { name: host.name, ...trouble };
 }

@@ -161,12 +161,14 @@ describe.skipIf(why !== undefined)(`hosts${why === undefined ? '' : ` (skipped: 
       expect.objectContaining({
         name: 'nobody',
         works: false,
-        says: expect.stringMatching(/no host/),
+        says: expect.stringMatching(/unknown host/),
       }),
     ]);
   });
 
   test('reports an unknown host immediately', async () => {
-    await expect(runtimeOf('process', { hosts: ['nobody'] })).rejects.toThrow(/no host nobody/);
+    await expect(runtimeOf('process', { hosts: ['nobody'] })).rejects.toThrow(
+      /unknown host nobody/,
+    );
   });
 });

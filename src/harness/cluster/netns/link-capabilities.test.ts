@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { linkCapabilities } from './link-capabilities.ts';
 
 const NO = 'the kernel has no sch_netem';
-const DIRECT = 'the links run without the link proxy';
+const DIRECT = 'the link proxy is disabled';
 const all = { netem: true, rate: true, copies: true } as const;
 
 test('needs no proxy if the kernel supports everything', () => {

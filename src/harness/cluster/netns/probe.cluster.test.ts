@@ -12,8 +12,8 @@ test('reports each feature as available, or with a reason and a fix', async () =
   expect(Object.keys(probe.abilities)).toEqual([...ABILITIES]);
   for (const found of Object.values(probe.abilities)) {
     if (found === true) continue;
-    expect(found.why).not.toBe('');
-    expect(found.mend).toMatch(/\.$/);
+    expect(found.reason).not.toBe('');
+    expect(found.fix).toMatch(/\.$/);
   }
   // Dropping packets needs both iptables and the privilege to create the network.
   if (netnsTrouble(probe) === undefined)
@@ -31,8 +31,8 @@ test('lists the programs to install when they are missing', async () => {
     const command = [...shell, process.execPath, '--input-type=module', '-e', code];
     const probe = JSON.parse(await tool(command)) as Awaited<ReturnType<typeof probeNetns>>;
     expect(probe.privilege).toBeNull();
-    expect(netnsTrouble(probe)?.why).toMatch(/^not installed: .*iptables-restore/);
-    expect(netnsTrouble(probe)?.mend).toContain('apt-get install');
+    expect(netnsTrouble(probe)?.reason).toMatch(/^not installed: .*iptables-restore/);
+    expect(netnsTrouble(probe)?.fix).toContain('apt-get install');
   } finally {
     rmSync(empty, { recursive: true });
   }

@@ -42,16 +42,16 @@ describe('probeNetns', () => {
     expect(netnsTrouble(probe)).toBeUndefined();
     expect(probe.iptables).toBe('iptables');
     expect(probe.abilities.netem).toMatchObject({
-      why: 'qdisc kind is unknown',
-      mend: expect.stringContaining('sch_netem'),
+      reason: 'qdisc kind is unknown',
+      fix: expect.stringContaining('sch_netem'),
     });
   });
 
   test('reports netns as unusable if rules cannot drop packets', async () => {
     inside({ drop: 'no table', loss: 'no table' }, null);
     expect(netnsTrouble(await probeNetns())).toMatchObject({
-      why: 'no table',
-      mend: expect.stringContaining('modprobe -a nf_tables ip_tables'),
+      reason: 'no table',
+      fix: expect.stringContaining('modprobe -a nf_tables ip_tables'),
     });
   });
 
@@ -60,11 +60,11 @@ describe('probeNetns', () => {
     const probe = await probeNetns();
     expect(probe.privilege).toBeNull();
     const trouble = netnsTrouble(probe);
-    expect(trouble?.why).toContain('Operation not permitted');
+    expect(trouble?.reason).toContain('Operation not permitted');
     // Root is not advised to become root or to change settings for other users.
     if (userInfo().uid === 0)
-      expect(trouble?.mend).toMatch(/--cap-add SYS_ADMIN --cap-add NET_ADMIN/);
-    else expect(trouble?.mend).toMatch(/as root/i);
+      expect(trouble?.fix).toMatch(/--cap-add SYS_ADMIN --cap-add NET_ADMIN/);
+    else expect(trouble?.fix).toMatch(/as root/i);
   });
 
   test('treats namespaces whose network carries no packets as unavailable', async () => {
@@ -75,8 +75,8 @@ describe('probeNetns', () => {
   test('reports no namespaces outside Linux', async () => {
     Object.defineProperty(process, 'platform', { value: 'darwin' });
     expect(netnsTrouble(await probeNetns())).toMatchObject({
-      why: 'network namespaces require Linux',
-      mend: expect.stringContaining('--runtime process'),
+      reason: 'network namespaces require Linux',
+      fix: expect.stringContaining('--runtime process'),
     });
   });
 });

@@ -14,8 +14,8 @@ import { ownPrivilege, unshareCommand, type Privilege } from './unshare.ts';
 
 /** A failed check, with one sentence each for the reason and the suggested fix. */
 export interface Trouble {
-  readonly why: string;
-  readonly mend: string;
+  readonly reason: string;
+  readonly fix: string;
 }
 
 export interface NetnsProbe {
@@ -42,7 +42,7 @@ export async function probeNetns(): Promise<NetnsProbe> {
   let first: Trouble | undefined;
   for (const privilege of tries) {
     const measured = await measure(privilege);
-    if ('why' in measured) first ??= measured;
+    if ('reason' in measured) first ??= measured;
     else return explained(privilege, measured);
   }
   return nothing(first as Trouble);
@@ -58,7 +58,7 @@ const PROGRAMS: Readonly<Record<string, readonly string[]>> = {
 function missingPrograms(): Trouble | undefined {
   if (process.platform !== 'linux') {
     const why = 'network namespaces require Linux';
-    return { why, mend: 'Use --runtime process, whose link proxy needs no privileges.' };
+    return { reason: why, fix: 'Use --runtime process, whose link proxy needs no privileges.' };
   }
   const lacking = Object.entries(PROGRAMS).filter(([, names]) =>
     names.some((name) => !findTool(name)),
@@ -67,8 +67,8 @@ function missingPrograms(): Trouble | undefined {
   const names = lacking.flatMap(([, programs]) => programs.filter((name) => !findTool(name)));
   const packages = lacking.map(([name]) => name).join(' ');
   return {
-    why: `not installed: ${names.join(', ')}`,
-    mend: `Install them (on Debian: apt-get install ${packages}).`,
+    reason: `not installed: ${names.join(', ')}`,
+    fix: `Install them (on Debian: apt-get install ${packages}).`,
   };
 }
 
@@ -83,7 +83,7 @@ export async function userNamespaceTrouble(): Promise<Trouble | undefined> {
     await tool([...nobody, ...unshareCommand('user-namespace', ['true'])]);
     return undefined;
   } catch (error) {
-    return { why: (error as Error).message, mend: mendNamespaces('user-namespace') };
+    return { reason: (error as Error).message, fix: mendNamespaces('user-namespace') };
   }
 }
 
@@ -97,9 +97,9 @@ async function measure(privilege: Privilege): Promise<Measured | Trouble> {
     const said = await tool(command, { timeoutMs: PATIENCE_MS });
     const measured = JSON.parse(said) as Measured;
     const { network } = measured.abilities;
-    return network === true ? measured : { why: network, mend: mendNamespaces(ownPrivilege()) };
+    return network === true ? measured : { reason: network, fix: mendNamespaces(ownPrivilege()) };
   } catch (error) {
-    return { why: (error as Error).message, mend: mendNamespaces(ownPrivilege()) };
+    return { reason: (error as Error).message, fix: mendNamespaces(ownPrivilege()) };
   }
 }
 
@@ -146,7 +146,7 @@ const MEND: Readonly<Record<Ability, string>> = {
 function explained(privilege: Privilege, { iptables, abilities }: Measured): NetnsProbe {
   const explain = (ability: Ability): true | Trouble => {
     const said = abilities[ability];
-    return said === true || { why: said, mend: MEND[ability] };
+    return said === true || { reason: said, fix: MEND[ability] };
   };
   return { privilege, iptables, abilities: recordOf(ABILITIES, explain) };
 }

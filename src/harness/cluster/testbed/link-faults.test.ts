@@ -66,7 +66,7 @@ describe('a link fault', () => {
   });
 
   test.each<[string, Fault, boolean, RegExp]>([
-    ['what only packets can suffer', link('corrupt'), true, /no sch_netem/],
+    ['a shape that needs packets', link('corrupt'), true, /no sch_netem/],
     ['without a proxy', link('delay'), false, /no sch_netem, and the link proxy is disabled/],
     ['no such shape', link('bend'), true, /does not support "link:bend"/],
     ['no links', link('delay', {}, []), true, /no links/],
