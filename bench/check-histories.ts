@@ -1,7 +1,7 @@
 /**
- * Histories for the benchmark of the checkers: a register per key, clients that are never idle (each calls
- * again as soon as it has its answer, so that as many operations are open as there are clients), 50 % reads,
- * 25 % writes, 25 % cas; really run, so linearizable. Written as JSON lines or as Jepsen's EDN, block by block.
+ * Generates histories for the checker benchmarks. Each key is a register, and the mix is 50% reads, 25% writes and 25%
+ * cas. Clients are never idle, so the concurrency equals the number of clients. Operations are applied to a real
+ * register, so the history is linearizable. The output is JSON Lines or Jepsen EDN, written in blocks.
  */
 import { closeSync, openSync, writeFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
@@ -10,14 +10,14 @@ import { random } from '../src/base/random.ts';
 export interface Shape {
   readonly operations: number;
   readonly clients: number;
-  /** Different values; 0: every written value is new. */
+  /** The number of distinct values, or 0 to make every written value unique. */
   readonly values: number;
-  /** Of a thousand writes and cas, how many never come back. */
+  /** The number of indeterminate operations per thousand writes and cas operations. */
   readonly lostPermille: number;
   readonly keys: number;
-  /** So many keys are in use at a time, and then others. Default: all, always. */
+  /** The size of the sliding window of active keys. By default, all keys are always active. */
   readonly keysAtOnce?: number;
-  /** Default: JSON lines. In EDN the keys of several stand in the values, as Jepsen has them. */
+  /** The output format, JSON Lines by default. Multi-key EDN histories use Jepsen's `[key value]` tuples. */
   readonly notation?: 'jsonl' | 'edn';
 }
 
@@ -31,7 +31,7 @@ interface Client {
   ok: boolean;
 }
 
-/** Writes one history; the same shape, the same file. */
+/** Writes one history. The same shape always produces the same file. */
 export function writeHistory(path: string, shape: Shape): void {
   const out = new Lines(path);
   if (shape.notation !== 'edn') out.line('{"hermes":1,"model":"cas-register","initial":0}');
@@ -68,19 +68,19 @@ class Run {
     }));
   }
 
-  /** Everything, from the first call to the last answer. */
+  /** Runs until every operation has completed. */
   all(): void {
     for (const client of this.#clients) this.#call(client);
     while (this.#running > 0) this.#step(this.#random.pick(this.#clients));
   }
 
-  /** What the client does next: its operation takes effect, or it has the answer and calls again. */
+  /** Advances a client by one step: either its operation takes effect, or it completes and the next one is invoked. */
   #step(client: Client): void {
     if (client.phase === 'called') this.#effect(client);
     else if (client.phase === 'done') this.#end(client, client.ok ? 'ok' : 'fail');
   }
 
-  /** The process goes on, or another one in its place. */
+  /** Completes the current operation and invokes the next one as process `next`. */
   #end(client: Client, type: string, next = client.process): void {
     this.#emit(client, type);
     client.phase = 'over';
@@ -141,7 +141,7 @@ class Run {
   }
 }
 
-/** A file that is written line by line, block by block; gzipped if its name says so. */
+/** A buffered line writer. The output is compressed if the file name ends in `.gz`. */
 export class Lines {
   readonly #file: number;
   readonly #isGzip: boolean;

@@ -1,12 +1,12 @@
 /**
- * Reads one history and judges it, alone in its process: prints CPU times and memory as JSON.
+ * Reads and checks one history in a dedicated process, and prints CPU time and memory usage as JSON.
  *
  *     node bench/check-one.ts FILE [repetitions]
  */
 import { checkPacked } from '../src/checkers/check-packed.ts';
 import { readPacked } from '../src/history/columnar/read-packed.ts';
 
-/** Begins to measure; answers with what reads off the time since. */
+/** Starts a timer and returns a function that reports the elapsed time. */
 function stopwatch(): () => { ms: number; wall: number } {
   const before = process.cpuUsage();
   const began = performance.now();
@@ -20,7 +20,7 @@ const [path = '', repetitions = '1'] = process.argv.slice(2);
 const reading = stopwatch();
 const history = await readPacked(path);
 const read = reading();
-if (history === undefined) throw new Error(`${path} is not of the usual form`);
+if (history === undefined) throw new Error(`${path} is not supported by the columnar reader`);
 const runs = Array.from({ length: Number(repetitions) }, () => {
   const judging = stopwatch();
   const verdict = checkPacked(history, { verdictOnly: true });

@@ -1,18 +1,17 @@
 /**
- * How fast histories are judged, against Porcupine on the same histories in the same run.
+ * Measures checker speed and compares it with Porcupine on the same histories in the same run.
  *
  *     node bench/check.ts [--sizes 10000,100000,1000000,10000000] [--rows unique,small,keys]
  *         [--clients 5,10,30,100] [--lost 0,10,50] [--command] [--porcupine PATH] [--limit 20]
  *
- * Wall time of the check alone, on one core: first in a cold process (and its CPU time, that of the
- * compiler's threads included), then the best of three; CPU time of reading; peak memory; with lost
- * operations, how many times as long as the same row without (warm); how many times as long Porcupine took,
- * by the wall clock too, as we did cold and warm; the load of the machine. `--command`: seconds of the whole
- * command, reading included.
+ * The columns are: the wall time of the check alone on one core in a cold process; its CPU time, including JIT compiler
+ * threads; the best warm time of three; the warm slowdown caused by indeterminate operations; the CPU time for reading;
+ * peak memory; Porcupine's wall time and its ratio to our cold and warm times; and the load average. `--command` also
+ * times the whole command, including reading.
  *
- * PATH (or HERMES_PORCUPINE) is a program that takes `-init V -limit SECONDS FILE` and prints a line of JSON
- * with `valid`, `checkMs` (wall) and `heapSysMB`; it is asked only about histories of up to 100,000
- * operations, or of many keys. One key of 10 clients takes it 10 GB.
+ * PATH (or HERMES_PORCUPINE) must accept `-init V -limit SECONDS FILE` and print one JSON line with `valid`, `checkMs`
+ * (wall time) and `heapSysMB`. It runs only on multi-key histories and on histories of up to 100,000 operations,
+ * because it needs 10 GB for a single key with 10 clients.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, unlinkSync } from 'node:fs';
@@ -25,7 +24,7 @@ import { workingPorcupine } from './porcupine.ts';
 
 const COMMAND = fileURLToPath(new URL('../bin/run.js', import.meta.url));
 const ONE = fileURLToPath(new URL('./check-one.ts', import.meta.url));
-/** Porcupine takes gigabytes beyond this on one key. */
+/** Above this number of operations on one key, Porcupine needs gigabytes of memory. */
 const PORCUPINE_MAX = 100_000;
 
 const { values: flags } = parseArgs({
@@ -49,7 +48,7 @@ function* shapes(): Iterable<Shape> {
       const many = row === 'keys';
       for (const values of many ? [0, 5] : [row === 'small' ? 5 : 0])
         for (const clients of many ? [30] : numbers(flags.clients)) {
-          // Always-busy clients on few values: no peer, and no need, beyond 30.
+          // With few distinct values, more than 30 busy clients is unrealistic, and no other checker can handle it.
           if (values > 0 && clients > 30) continue;
           for (const lostPermille of numbers(flags.lost))
             yield {
@@ -94,7 +93,7 @@ function lastJson<T>(program: string, args: readonly string[], seconds: number):
   }
 }
 
-/** What Porcupine needed, and how many times as long that is as each of `own` (ms). */
+/** Returns Porcupine's time and memory, and the ratio of its time to each entry of `ownMs`. */
 function peerOf(path: string, { operations, keys }: Shape, own: readonly number[]): string[] {
   const none = own.map(() => '–');
   if (porcupine === '' || (keys === 1 && operations > PORCUPINE_MAX)) return ['–', ...none];
@@ -113,7 +112,7 @@ function peerOf(path: string, { operations, keys }: Shape, own: readonly number[
   return [`${seconds} s, ${found.heapSysMB} MB`, ...ratios(found.checkMs)];
 }
 
-/** Seconds of the whole command, as a person waits for it. */
+/** Returns the wall time of the whole command, in seconds. */
 function commandOf(path: string): string {
   if (!flags.command) return '–';
   const began = performance.now();
@@ -125,7 +124,7 @@ function commandOf(path: string): string {
 }
 
 const HEAD = [
-  ...['history', 'cold ms', 'cpu ms', 'warm ms', '× lost', 'read ms', 'MB', 'whole s'],
+  ...['history', 'cold ms', 'cpu ms', 'warm ms', '× lost', 'read ms', 'MB', 'total s'],
   ...['porcupine (wall)', '÷ cold', '÷ warm', 'load', 'by'],
 ];
 const WIDTHS = [-46, 9, 8, 9, 8, 9, 7, 9, 19, 8, 8, 6, 0];
@@ -145,10 +144,10 @@ function nameOf({ operations, clients, values, lostPermille, keys }: Shape): str
   return `${operations / 1000}k, ${clients} clients, ${domain}, ${lostPermille / 10} % lost${many}`;
 }
 
-/** Milliseconds, warm, of the rows without lost operations. */
+/** The warm times, in milliseconds, of the rows without indeterminate operations. */
 const plain = new Map<string, number>();
 
-/** How many times as long as the same row without lost operations. */
+/** Returns the slowdown relative to the same row without indeterminate operations. */
 function timesPlain(shape: Shape, warmMs: number): string {
   const twin = JSON.stringify({ ...shape, lostPermille: 0 });
   if (shape.lostPermille === 0) plain.set(twin, warmMs);

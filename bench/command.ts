@@ -1,13 +1,13 @@
 /**
- * How long `hermes check FILE` takes, as a whole and beside two others in the same run: `ceiling.ts`, which only turns
- * the file into columns, and Porcupine.
+ * Measures `hermes check FILE` end to end, and compares it in the same run with Porcupine and with `ceiling.ts`, which
+ * only parses the file into columns.
  *
  *     npm run build && node bench/command.ts [--operations 1000000] [--rounds 5] [--porcupine PATH]
  *
- * Seconds of CPU, the fewest of several rounds in turn, since they change least with what else a machine does; and how
- * many times those of the others `hermes check` takes. Last, how long one waits for it, and how many times the ceiling
- * that is. PATH (or HERMES_PORCUPINE) is called as in `check.ts`, once, and only about many keys: on one key of 30
- * clients it comes to no end.
+ * The table shows the minimum CPU time in seconds over several interleaved rounds, because that is least sensitive to
+ * other load, and the ratio of `hermes check` to each baseline. The last column is the wall time and its ratio to the
+ * ceiling. PATH (or HERMES_PORCUPINE) is invoked as in `check.ts`. It runs once, and only on multi-key histories,
+ * because it does not finish on one key with 30 clients.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -64,7 +64,7 @@ function* rows(): Iterable<Row> {
     };
 }
 
-/** Seconds of CPU that a program took with all its threads. Throws if it did not end well. */
+/** Returns the CPU time of a program across all its threads, in seconds. Throws if the program fails. */
 function cpuOf(program: string, args: readonly string[]): number {
   const script = 'TIMEFORMAT="%U %S"; time "$0" "$@" > /dev/null';
   const { status, stderr } = spawnSync('bash', ['-c', script, program, ...args], {
@@ -72,7 +72,7 @@ function cpuOf(program: string, args: readonly string[]): number {
   });
   const times = stderr.trim().split('\n').at(-1)?.split(' ') ?? [];
   if (status !== 0)
-    throw new Error(`${[program, ...args].join(' ')} ended with ${status}: ${stderr}`);
+    throw new Error(`${[program, ...args].join(' ')} exited with status ${status}: ${stderr}`);
   return times.reduce((sum, seconds) => sum + Number(seconds), 0);
 }
 
@@ -81,7 +81,7 @@ function measure(row: Row, path: string): string[] {
   const initial = row.keys === undefined ? [] : ['--init', '0'];
   const own = (): number =>
     cpuOf(process.execPath, [here('../bin/run.js'), 'check', '--no-page', ...initial, path]);
-  // Without the start of Node: the less it takes, the harder it is to come near.
+  // Exclude Node's startup time, which makes the baseline stricter.
   const ceiling = (): number => {
     const { stdout } = spawnSync(process.execPath, [here('./ceiling.ts'), path], {
       encoding: 'utf8',

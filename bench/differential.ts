@@ -1,7 +1,7 @@
 /**
- * Fast against general against brute force on random small histories, as many as are asked for: zones,
- * chains, the rules of queues and sets, the frontier search (by columns and by the model alone), the
- * classical search, and what follows a history while it is recorded. Stops at the first disagreement, with the history.
+ * Differential test of the specialized and general algorithms against brute force on small random histories. It covers
+ * zones, chains, the queue and set rules, the frontier search (columnar and model-based), the WGL search and the online
+ * checkers. It stops at the first disagreement and prints the history.
  *
  *     node bench/differential.ts [histories]     default 1,000,000
  */
@@ -59,7 +59,7 @@ const FAMILIES: readonly (readonly [ObjectKind, Family])[] = [
   ['multi-register', multiRegisterFamily(true)],
 ];
 
-/** A model of each kind, as a header names it. */
+/** The model name that a history header uses for each kind of object. */
 const NAMES: Readonly<Record<ObjectKind, string>> = {
   register: 'register',
   list: 'append-list',
@@ -74,7 +74,7 @@ const NAMES: Readonly<Record<ObjectKind, string>> = {
 
 const ALGORITHMS: readonly Algorithm[] = ['auto', 'frontier', 'wgl'];
 
-/** What is wrong with the answers on this history, or undefined. */
+/** Describes the first disagreement between the algorithms on this history, if any. */
 function disagreement(
   kind: ObjectKind,
   calls: readonly Call[],
@@ -84,19 +84,21 @@ function disagreement(
   const model = builtInModel(kind, calls, initial);
   const right = bruteForce(calls, model);
   if (kind !== 'register' && bruteForce(calls, plain) !== right)
-    return 'the model with foresight differs from the plain one';
+    return 'the model with lookahead disagrees with the plain model';
   for (const algorithm of ALGORITHMS) {
     const { answer, by } = judgeKey({ calls, kind, initial, model, algorithm, limits: {} });
     if (answer.type !== 'valid' && answer.type !== 'invalid') return `${algorithm}: ${answer.type}`;
-    if ((answer.type === 'valid') !== right) return `${algorithm} (${by}) says ${answer.type}`;
+    if ((answer.type === 'valid') !== right) return `${algorithm} (${by}) returned ${answer.type}`;
     const wrong = answer.type === 'valid' && verifyLinearization(calls, answer.order, model);
     if (wrong) return `${algorithm} (${by}): ${wrong}`;
   }
   const { answer } = judgeFrontier(modelTask(calls, model), {});
-  return (answer.type === 'valid') === right ? undefined : `frontier by the model: ${answer.type}`;
+  return (answer.type === 'valid') === right
+    ? undefined
+    : `model-based frontier search returned ${answer.type}`;
 }
 
-/** What is wrong with what was found while it was recorded, or undefined. */
+/** Describes the error that the online checker made on this history, if any. */
 function followedWrong(
   kind: ObjectKind,
   events: readonly HistoryEvent[],
@@ -108,9 +110,12 @@ function followedWrong(
   follower.finish();
   const found = follower.violation;
   if (found !== undefined)
-    return right ? `a violation at event ${found.invoke.index} while recorded` : undefined;
+    return right
+      ? `the online checker reported a violation at event ${found.invoke.index}`
+      : undefined;
   if (follower.progress.left > 0) return undefined;
-  // It need not find all that is wrong: lists whose appends do not answer, queues seen empty.
+  // The online checker may miss violations, such as those involving appends without a result or dequeues from an empty
+  // queue.
   if (right) followed++;
   else missed++;
   return undefined;
@@ -136,5 +141,5 @@ for (let i = 0; i < total; i++) {
   if ((i + 1) % 100_000 === 0) console.log(`${i + 1} histories`);
 }
 console.log(
-  `${total} histories (${valid} linearizable, ${invalid} not; ${followed} followed to the end without a violation, ${missed} found wrong only by the check of the whole): no disagreement`,
+  `${total} histories (${valid} linearizable, ${invalid} not; ${followed} passed online, ${missed} violations found only offline): no disagreement`,
 );

@@ -1,5 +1,5 @@
 /**
- * Reads one history of transactions and judges it, alone in its process: prints times and memory as JSON.
+ * Reads and checks one transactional history in a dedicated process, and prints timings and memory usage as JSON.
  *
  *     node bench/elle-one.ts FILE [repetitions]
  */
@@ -25,7 +25,7 @@ async function timed<T>(fn: () => T | Promise<T>): Promise<Timed<T>> {
 const [path = '', repetitions = '1'] = process.argv.slice(2);
 const read = await timed(() => readPacked(path));
 const txns = read.result?.txns;
-if (txns === undefined) throw new Error(`${path} is not of the usual form`);
+if (txns === undefined) throw new Error(`${path} is not supported by the columnar reader`);
 const runs: Timed<Verdict>[] = [];
 for (let i = 0; i < Number(repetitions); i++)
   runs.push(await timed(() => judgeTxns(txns, { verdictOnly: true })));

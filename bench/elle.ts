@@ -1,14 +1,14 @@
 /**
- * How fast histories of transactions are judged: 1–4 micro-operations, 10 keys in use at a time, at most
- * 32 writes of each, 20 clients, 0.2 % crashed, 1 % aborted. From a store that runs them serially (valid)
- * and from one that is read-committed.
+ * Measures the speed of the transaction checker. The histories have 1–4 micro-operations per transaction, 10 active
+ * keys, at most 32 writes per key, 20 clients, 0.2% crashes and 1% aborts. They come from a serial store (valid) and
+ * from a read-committed store.
  *
  *     node bench/elle.ts [--sizes 10000,100000,1000000] [--kinds list-append,rw-register] [--levels serial,rc] [--keep DIR]
  *
- * CPU and wall time of the verdict alone (all classes decided; of registers the search for a serial order,
- * on which it depends): in a cold process, then the best of three; CPU of the verdict with its serial order
- * played through or its evidence verified, and planted violations; of reading JSON lines into columns; peak
- * memory of the process. DIR keeps the histories.
+ * The first columns are the CPU and wall time to reach the verdict, in a cold process and then as the best of three.
+ * This covers all anomaly classes and, for registers, the search for a serial order. The remaining columns are the CPU
+ * time including verification and the self-check, the CPU time to parse JSON Lines into columns, and peak memory.
+ * `--keep` saves the histories in DIR.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';

@@ -1,10 +1,11 @@
 /**
- * Time and memory of `hermes check` on one large history of 30 clients, in EDN.
+ * Measures the time and memory of `hermes check` on one large EDN history with 30 clients.
  *
  *     npm run build && node bench/large.ts FILE [--operations 5e7] [--keys 5000] [--at-once KEYS]
  *
- * FILE is written if it is not there, gzipped if its name ends in .gz, and stays: writing takes longer than judging.
- * `--at-once`: so many keys are in use at a time, as in Jepsen's tests; default: all, to the end.
+ * FILE is generated if it does not exist, and compressed if its name ends in .gz. It is kept because generating it
+ * takes longer than checking it. `--at-once` limits the number of active keys, as Jepsen tests do. By default, all keys
+ * stay active.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, statSync } from 'node:fs';
@@ -23,7 +24,7 @@ const { values: flags, positionals } = parseArgs({
 });
 const [path] = positionals;
 if (path === undefined) {
-  console.error('Name a file to write, as in: node bench/large.ts /var/tmp/large.edn');
+  console.error('Missing file argument. Example: node bench/large.ts /var/tmp/large.edn');
   process.exit(2);
 }
 
@@ -40,7 +41,7 @@ if (!existsSync(path)) {
   });
 }
 
-/** Loaded into the command: at its end it tells what it used, with all its threads. */
+/** A module preloaded into the command that reports the resource usage of all threads on exit. */
 const METER = `data:text/javascript,
   import { writeSync } from 'node:fs';
   import { isMainThread } from 'node:worker_threads';
@@ -53,7 +54,7 @@ const { status, signal, output } = spawnSync(
   ['--import', METER, program, 'check', '--init', '0', path],
   { stdio: ['ignore', 'inherit', 'inherit', 'pipe'], encoding: 'utf8' },
 );
-if (status !== 0) throw new Error(`hermes check ended with ${status ?? signal}`);
+if (status !== 0) throw new Error(`hermes check exited with ${status ?? signal}`);
 const used = JSON.parse(output[3] as string) as NodeJS.ResourceUsage;
 const figures = [
   `${(statSync(path).size / 1e9).toFixed(1)} GB in ${Math.round((performance.now() - began) / 1e3)} s`,

@@ -1,4 +1,4 @@
-/** The program that runs Porcupine, tried on a history of two operations before anything is measured or compared. */
+/** Smoke-tests the Porcupine wrapper on a two-operation history before any measurement or comparison. */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,8 +11,9 @@ const TINY = `{:process 0 :type :invoke :f :write :value 1}
 `;
 
 /**
- * Returns `program`. It may compile itself on its first call, which no figure should hold. Ends the script with 254, and
- * with what the program said, if it does not answer that the tiny history is valid. '' stands for none.
+ * Runs `program` once and returns its path, so that measurements exclude any compilation on first use. Prints its
+ * output and exits with status 254 if it does not report the test history as valid. An empty string means that
+ * Porcupine is not used.
  */
 export function workingPorcupine(program: string): string {
   if (program === '') return '';
@@ -25,6 +26,6 @@ export function workingPorcupine(program: string): string {
   rmSync(dir, { recursive: true });
   if (stdout?.includes('"valid":true')) return program;
   const said = error?.message ?? `${stderr}${stdout}`.trim();
-  console.error(`${program} does not judge a history of two operations: ${said}`);
+  console.error(`${program} failed to check a two-operation history: ${said}`);
   process.exit(254);
 }

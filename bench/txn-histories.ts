@@ -1,13 +1,13 @@
 /**
- * Histories of transactions for the benchmarks: 1–4 micro-operations, 10 keys in use at a time, at most 32 writes of
- * each, 20 clients, 0.2 % crashed, 1 % aborted.
+ * Generates transactional histories for the benchmarks, with 1–4 micro-operations per transaction, 10 active keys, at
+ * most 32 writes per key, 20 clients, 0.2% crashes and 1% aborts.
  */
 import { random } from '../src/base/random.ts';
 import { type Level, storeEvents } from '../src/checkers/elle/store.case.ts';
 import type { TxnKind } from '../src/history/columnar/txns.ts';
 import { Lines } from './check-histories.ts';
 
-/** The same shape, the same file. */
+/** The same arguments always produce the same file. */
 export function writeTxns(path: string, kind: TxnKind, level: Level, txns: number): void {
   const out = new Lines(path);
   out.line(JSON.stringify({ hermes: 1, model: kind }));

@@ -1,13 +1,13 @@
 /**
- * Judges a folder of histories with hermes and with other checkers, and prints every disagreement with its
- * reason. Ends with 1 where one has none.
+ * Checks a directory of histories with hermes and with other checkers, and prints each disagreement with its reason.
+ * Exits with status 1 if a disagreement is unexplained.
  *
- *     npm run agree -- FOLDER [--java CLASSPATH] [--porcupine PROGRAM]
+ *     npm run agree -- DIRECTORY [--java CLASSPATH] [--porcupine PROGRAM]
  *         [--consistency-models serializable,…] [--init V] [--limit 30]
  *
- * CLASSPATH (or HERMES_JAVA_PEERS) holds Elle, Knossos and Clojure, as the standalone jar of elle-cli does.
- * PROGRAM (or HERMES_PORCUPINE) takes `-keyed -init V -limit SECONDS FILE` and prints a line of JSON with
- * `valid`. A folder's `manifest.json`, where there is one, may name initial values: `[{file, init}]`.
+ * CLASSPATH (or HERMES_JAVA_PEERS) must contain Elle, Knossos and Clojure, as the standalone jar of elle-cli does.
+ * PROGRAM (or HERMES_PORCUPINE) must accept `-keyed -init V -limit SECONDS FILE` and print one JSON line with a `valid`
+ * field. An optional `manifest.json` in the directory lists initial values as `[{file, init}]`.
  */
 import { existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir, totalmem } from 'node:os';
@@ -45,12 +45,12 @@ const peers: Peer[] = [
 ];
 if (folder === undefined || peers.length === 0) {
   console.error(
-    'npm run agree -- FOLDER, with --java CLASSPATH (Elle and Knossos), --porcupine PROGRAM, or both',
+    'Usage: npm run agree -- DIRECTORY [--java CLASSPATH] [--porcupine PROGRAM]. At least one of --java (Elle and Knossos) and --porcupine is required.',
   );
   process.exit(254);
 }
 
-/** What a run's folder holds beside its history. */
+/** Matches the files in a run directory that are not histories. */
 const NO_HISTORY = /^(plan|results|manifest|events|trace|diagram|steps)\.(jsonl?|txt)$/;
 const files = readdirSync(folder, { recursive: true, withFileTypes: true })
   .filter((each) => each.isFile() && /\.(jsonl?|edn|csv|log|txt)(\.gz)?$/.test(each.name))
@@ -58,7 +58,7 @@ const files = readdirSync(folder, { recursive: true, withFileTypes: true })
   .map(({ parentPath, name }) => join(parentPath, name))
   .toSorted();
 
-/** Initial values by file, where the folder has a list of them. */
+/** Returns the initial value for each file listed in the directory's manifest. */
 function listed(): Map<string, Value> {
   const path = join(folder as string, 'manifest.json');
   if (!existsSync(path)) return new Map();
@@ -71,7 +71,10 @@ const WORDS: readonly (readonly [Question['object'], readonly string[]])[] = [
   ['mutex', ['acquire', 'release']],
 ];
 
-/** What peers can judge it as; undefined: none of them knows such operations. */
+/**
+ * Returns the data type under which the other checkers can check the history, or undefined if none of them supports its
+ * operations.
+ */
 function objectOf({ events }: History): Question['object'] | undefined {
   const words = new Set(events.map(({ f }) => f));
   if (words.size === 1 && words.has('txn')) {
@@ -83,7 +86,7 @@ function objectOf({ events }: History): Question['object'] | undefined {
 
 const scratch = mkdtempSync(join(tmpdir(), 'hermes-agree-'));
 
-/** The history as peers read it. */
+/** Converts the history to the input format of the other checkers. */
 async function questionOf(path: string, initial: Value): Promise<Question | undefined> {
   const { history: split, nilRead } = asMeant(await readHistory(path));
   const object = objectOf(split);
@@ -96,7 +99,10 @@ async function questionOf(path: string, initial: Value): Promise<Question | unde
   return { file, object, keyed, initial: begins, models: flags['consistency-models'].split(',') };
 }
 
-/** In Jepsen's histories a read of nil says nothing. Porcupine takes it at its word, unless it is told as failed. */
+/**
+ * In Jepsen histories, a read of nil carries no information. Porcupine would treat nil as the observed value, so such
+ * reads are marked as failed.
+ */
 function withoutNilReads(history: History): History {
   const events = history.events.map((event) =>
     event.f === 'read' && event.type === 'ok' && event.value === null
@@ -130,7 +136,7 @@ const given = initialValue(flags.init);
 let refused = 0;
 let unasked = 0;
 
-/** One history, judged by all. */
+/** Checks one history with every checker. */
 async function judge(path: string): Promise<void> {
   const initial = given ?? inits.get(path) ?? null;
   const question = await questionOf(path, initial);
@@ -154,15 +160,17 @@ try {
     await judge(path).catch((error: unknown) => {
       if (!(error instanceof UserError)) throw error;
       refused++;
-      console.log(`${relative(folder, path)}: not judged\n  hermes     ${error.message}`);
+      console.log(`${relative(folder, path)}: not checked\n  hermes     ${error.message}`);
     });
 } finally {
   for (const peer of peers) peer.close();
   rmSync(scratch, { recursive: true, force: true });
 }
-console.log(`\n${files.length} files; ${refused} refused, ${unasked} that no other checker knows`);
+console.log(
+  `\n${files.length} files; ${refused} rejected, ${unasked} not supported by any other checker`,
+);
 for (const [name, { same, known, undecided, open }] of tally)
   console.log(
-    `${name.padEnd(10)} ${same} the same, ${known} differ for a known reason, ${undecided} undecided, ${open} open`,
+    `${name.padEnd(10)} ${same} agree, ${known} differ for a known reason, ${undecided} undecided, ${open} unexplained`,
   );
 if ([...tally.values()].some(({ open }) => open > 0)) process.exitCode = 1;

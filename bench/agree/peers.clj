@@ -1,5 +1,5 @@
-;; Asks Elle and Knossos about histories: a map a line comes in, a line goes out for each. agree.ts runs it,
-;; with whatever class path holds both (the standalone jar of elle-cli does).
+;; Checks histories with Elle and Knossos. Reads one map per line and prints one result line for each.
+;; agree.ts runs it with a class path that contains both, such as the standalone jar of elle-cli.
 (require '[clojure.edn :as edn]
          '[clojure.java.io :as io]
          '[clojure.string :as str]
@@ -20,7 +20,7 @@
         (check {:consistency-models (map keyword models)} (history/history (operations file)))]
     [valid? (str/join ", " (map name anomaly-types))]))
 
-;; Each key is an object of its own. The operation at which the search ended is the reason.
+;; Each key is an independent object. The reported reason is the operation at which the search failed.
 (defn knossos [start {:keys [file keyed]}]
   (let [all (operations file)
         parts (if keyed

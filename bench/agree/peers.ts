@@ -1,6 +1,6 @@
 /**
- * Other checkers, asked about a history: Elle and Knossos in one JVM, Porcupine once for each. They read EDN
- * with one operation a line.
+ * Adapters for other checkers. Elle and Knossos share one JVM, and Porcupine runs once per history. All of them read
+ * EDN with one operation per line.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { tmpdir } from 'node:os';
@@ -9,10 +9,10 @@ import { fileURLToPath } from 'node:url';
 import type { Value } from '../../src/base/operation.ts';
 
 export interface Question {
-  /** In EDN, one event a line. */
+  /** The path of an EDN file with one event per line. */
   readonly file: string;
   readonly object: 'list-append' | 'rw-register' | 'register' | 'mutex';
-  /** Values are `[key value]`. */
+  /** Whether values are `[key value]` tuples. */
   readonly keyed: boolean;
   readonly initial: Value;
   readonly models: readonly string[];
@@ -33,7 +33,7 @@ const VALID = { true: true, false: false, unknown: 'unknown', failed: 'failed' }
 
 const SCRIPT = fileURLToPath(new URL('./peers.clj', import.meta.url));
 
-/** Elle for transactions and Knossos for the rest; `classPath` holds both, and Clojure. */
+/** Runs Elle for transactions and Knossos for everything else. `classPath` must contain both libraries and Clojure. */
 export function jvmPeer(classPath: string, limitS: number): Peer {
   const java = spawn(
     'java',
@@ -44,9 +44,9 @@ export function jvmPeer(classPath: string, limitS: number): Peer {
   const next = async (): Promise<Answer> => {
     for (;;) {
       const { value, done } = await lines.next();
-      if (done === true) return { valid: 'failed', why: 'java has ended' };
+      if (done === true) return { valid: 'failed', why: 'the JVM exited' };
       const [mark, valid, why = ''] = value.split('\t');
-      // Whatever else a library prints is not meant for us.
+      // Ignore any other output that the libraries print.
       if (mark === 'answer') return { valid: VALID[valid as keyof typeof VALID], why };
     }
   };
@@ -65,7 +65,7 @@ export function jvmPeer(classPath: string, limitS: number): Peer {
   };
 }
 
-/** `program` takes `-keyed -init V -limit SECONDS FILE` and prints a line of JSON with `valid`. */
+/** `program` must accept `-keyed -init V -limit SECONDS FILE` and print one JSON line with a `valid` field. */
 export function porcupinePeer(program: string, limitS: number): Peer {
   return {
     name: ({ object }) => (object === 'register' ? 'Porcupine' : undefined),
@@ -87,7 +87,7 @@ export function porcupinePeer(program: string, limitS: number): Peer {
       const line = stdout?.trim().split('\n').at(-1) ?? '';
       return line.startsWith('{')
         ? { valid: (JSON.parse(line) as Answer).valid, why: '' }
-        : { valid: 'failed', why: stderr?.trim() ?? 'it did not start' };
+        : { valid: 'failed', why: stderr?.trim() ?? 'the program failed to start' };
     },
     close: () => undefined,
   };

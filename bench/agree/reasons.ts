@@ -1,36 +1,39 @@
-/** Why two checkers can say something else of one history, and both be as they are meant. */
+/** Explains why two correct checkers can disagree about a history. */
 import type { Anomaly, Verdict } from '../../src/checkers/verdict.ts';
 import type { Answer } from './peers.ts';
 
 export interface Reason {
-  /** `undecided`: one of them gave up. `open`: nobody has explained it yet; look into it. */
+  /**
+   * `undecided` means that one checker gave up. `open` means that the disagreement is unexplained and needs
+   * investigation.
+   */
   readonly kind: 'known' | 'undecided' | 'open';
   readonly why: string;
 }
 
-/** What hermes finds in transactions and Elle does not look for. */
+/** The anomaly types that hermes finds in transactions and Elle does not look for. */
 const ONLY_HERE: Readonly<Record<string, string>> = {
-  'garbage-read': 'Elle does not ask of registers whether a value that was read was ever written.',
+  'garbage-read': 'Elle does not check that a value read from a register was ever written.',
   'no-serial-order':
-    'Elle looks for cycles; that no serial order explains the few transactions shown was found by trying all.',
+    'Elle only looks for cycles; hermes showed by exhaustive search that these transactions have no serial order.',
 };
 
 export function reasonOf(own: Verdict, answer: Answer): Reason {
   if (answer.valid === 'failed')
-    return { kind: 'undecided', why: 'the other checker refused the history or broke' };
+    return { kind: 'undecided', why: 'the other checker rejected the history or crashed' };
   if (answer.valid === 'unknown')
-    return { kind: 'undecided', why: 'the other checker did not decide' };
+    return { kind: 'undecided', why: 'the other checker reached no verdict' };
   if (own.valid === 'unknown')
     return own.reason === 'nothing-to-check'
-      ? { kind: 'known', why: 'nothing was observed, which hermes does not call a pass' }
-      : { kind: 'undecided', why: 'hermes did not decide' };
+      ? { kind: 'known', why: 'nothing was observed, which hermes does not count as a pass' }
+      : { kind: 'undecided', why: 'hermes reached no verdict' };
   if (own.valid === false) {
     const reasons = own.anomalies.map(reasonOfAnomaly);
     const [first] = reasons;
     if (first !== undefined && reasons.every((why) => why !== undefined))
       return { kind: 'known', why: first };
   }
-  return { kind: 'open', why: 'none is known: one of the two is wrong' };
+  return { kind: 'open', why: 'unexplained: one of the two checkers is wrong' };
 }
 
 function reasonOfAnomaly({ type }: Anomaly): string | undefined {

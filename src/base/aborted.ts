@@ -1,4 +1,4 @@
-/** Rejects with the reason of the signal, once it is aborted. */
+/** Returns a promise that rejects with the signal's reason when the signal is aborted. */
 export function aborted(signal: AbortSignal): Promise<never> {
   return new Promise((_, reject) => {
     const stop = (): void => reject(signal.reason as Error);

@@ -1,16 +1,16 @@
 /**
- * The outcome of an operation that somebody else's code carried out: the `Client` of a target, or a function given to
- * `record()`. Together with `outcomes.ts` this decides whether an operation happened.
+ * Derives the outcome of an operation that user code executed, either a target's `Client` or a function passed to
+ * `record()`. Together with `outcomes.ts`, this decides whether an operation took effect.
  */
 import { describeError } from './client-error.ts';
 import { Definite, type Op, type Outcome, type Value } from './operation.ts';
 
-/** Operations whose answer adds nothing to the operation itself. */
+/** The operations whose response carries no information. */
 const SILENT: ReadonlySet<string> = new Set(['write', 'cas']);
 
 /**
- * Takes an outcome as it is. A bare value means ok: for a read or a transaction it is the value, for others the result
- * (add: the sum; getset: the old value; …).
+ * Converts a client's response to an outcome. An outcome is returned unchanged, and a bare value means `ok`. The value
+ * becomes `value` for a read or transaction, and `result` otherwise (for example, the sum for `add`).
  */
 export function outcomeOfAnswer(op: Op, answer: Outcome | Value | void): Outcome {
   if (isOutcome(answer)) return answer;
@@ -19,7 +19,10 @@ export function outcomeOfAnswer(op: Op, answer: Outcome | Value | void): Outcome
   return { type: 'ok', value: op.value, result: answer };
 }
 
-/** After `Definite` the operation failed. After any other error it is indeterminate, unless it is a read. */
+/**
+ * Converts a thrown error to an outcome. A `Definite` error or a failed read yields `fail`, and anything else is
+ * indeterminate.
+ */
 export function outcomeOfThrown(op: Op, thrown: unknown): Outcome {
   const error = describeError(thrown);
   if (thrown instanceof Definite) {
@@ -29,7 +32,7 @@ export function outcomeOfThrown(op: Op, thrown: unknown): Outcome {
   return { type: op.f === 'read' ? 'fail' : 'info', error };
 }
 
-/** True for an outcome, false for a bare value. */
+/** Distinguishes an outcome from a bare value. */
 function isOutcome(answer: Outcome | Value | void): answer is Outcome {
   // Other objects have a `type` too, such as the `Response` of `fetch`.
   const type = (answer as { readonly type?: unknown } | null | undefined)?.type;

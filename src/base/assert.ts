@@ -1,9 +1,9 @@
-/** Thrown for a bug of ours; never caught to go on. */
+/** Signals a bug in hermes. It must never be caught in order to continue. */
 export class BrokenInvariant extends Error {
   override name = 'BrokenInvariant';
 }
 
-/** Throws `BrokenInvariant` unless `condition` holds. `message` says what had to be true. */
+/** Throws `BrokenInvariant` unless `condition` holds. `message` states the invariant. */
 export function assert(condition: unknown, message: string): asserts condition {
   if (!condition) throw new BrokenInvariant(message);
 }

@@ -13,7 +13,7 @@ const field = fc.oneof(
   fc.record({ t: fc.constant('utf8' as const), v: fc.string({ unit: 'grapheme' }) }),
 );
 
-test('what was written is read back, whatever the buffer had to grow', () => {
+test('reads back what was written, even after the buffer grows', () => {
   fc.assert(
     fc.property(fc.array(field), (fields) => {
       const w = new Writer(1);
@@ -30,7 +30,7 @@ test('what was written is read back, whatever the buffer had to grow', () => {
   );
 });
 
-test('a reader of garbage never throws and never reads past its end', () => {
+test('never throws or reads past the end on garbage input', () => {
   const kinds = ['uint', 'u8', 'u32', 'bool', 'bytes', 'maybeBytes', 'latin1', 'utf8'] as const;
   fc.assert(
     fc.property(fc.uint8Array(), fc.array(fc.constantFrom(...kinds)), (bytes, reads) => {
@@ -42,7 +42,7 @@ test('a reader of garbage never throws and never reads past its end', () => {
   );
 });
 
-test('the largest integer takes eight bytes, one more is refused', () => {
+test('encodes the largest integer in eight bytes and rejects a larger one', () => {
   const w = new Writer();
   w.uint(Number.MAX_SAFE_INTEGER);
   expect(w.length).toBe(8);

@@ -1,9 +1,9 @@
 /**
- * Writing and reading binary messages: varints, length-prefixed bytes, latin-1 keys.
+ * Encodes and decodes binary messages made of varints, length-prefixed byte strings and Latin-1 keys.
  *
- * Integers are unsigned LEB128 up to 2^53 − 1. A reader never reads past its end and never throws on
- * what a peer sent: the first thing that does not fit sets `failed`, and everything after is zero or
- * empty, so that a decoder checks once, at its end.
+ * Integers are unsigned LEB128 up to 2^53 − 1. A reader never reads past its end and never throws on a peer's input.
+ * The first malformed field sets `failed` and all later reads return zero or empty values, so a decoder only needs to
+ * check once, at the end.
  */
 import { latin1Bytes, utf8Bytes, utf8Text } from './encodings.ts';
 import { allocate, keep } from './memory.ts';
@@ -21,12 +21,12 @@ export class Writer {
     this.length = 0;
   }
 
-  /** The bytes written so far. Valid until the next write; copy what must last. */
+  /** Returns a view of the bytes written so far. It is valid only until the next write. */
   view(): Uint8Array {
     return this.buffer.subarray(0, this.length);
   }
 
-  /** Makes room for `bytes` more and returns the offset at which they go. */
+  /** Reserves `bytes` more bytes and returns their offset. */
   reserve(bytes: number): number {
     const at = this.length;
     if (at + bytes > this.buffer.length) {
@@ -60,7 +60,7 @@ export class Writer {
     writeU32(this.buffer, at, x);
   }
 
-  /** Unsigned varint, 0 … 2^53 − 1. */
+  /** Writes an unsigned varint of up to 2^53 − 1. */
   uint(x: number): void {
     if (x < 0x80) return this.u8(x);
     let at = this.reserve(8);
@@ -78,7 +78,7 @@ export class Writer {
     this.raw(x);
   }
 
-  /** Absent or bytes: 0, or length + 1 and the bytes. */
+  /** Writes 0 for null, and otherwise the length plus one followed by the bytes. */
   maybeBytes(x: Uint8Array | null): void {
     if (x === null) {
       this.uint(0);
@@ -88,7 +88,7 @@ export class Writer {
     this.raw(x);
   }
 
-  /** Appends bytes as they are. */
+  /** Appends bytes without a length prefix. */
   raw(x: Uint8Array): void {
     const at = this.reserve(x.length);
     const { buffer } = this;
@@ -96,7 +96,7 @@ export class Writer {
     else for (let i = 0; i < x.length; i++) buffer[at + i] = x[i] as number;
   }
 
-  /** A string of chars 0 … 255, one byte each. */
+  /** Writes a length-prefixed string of Latin-1 characters, one byte each. */
   latin1(x: string): void {
     if (x.length > SHORT) return this.bytes(latin1Bytes(x));
     this.uint(x.length);
@@ -122,7 +122,7 @@ export class Reader {
     this.end = end;
   }
 
-  /** Starts again with other bytes. */
+  /** Reuses the reader for another buffer. */
   reset(bytes: Uint8Array, start: number, end: number): void {
     this.buffer = bytes;
     this.at = start;
@@ -130,7 +130,7 @@ export class Reader {
     this.failed = false;
   }
 
-  /** True when everything was read and nothing was amiss. */
+  /** Returns whether the whole input was consumed without error. */
   done(): boolean {
     return !this.failed && this.at === this.end;
   }
@@ -182,7 +182,7 @@ export class Reader {
     return 0;
   }
 
-  /** A view, not a copy: valid as long as the buffer is not reused. */
+  /** Returns a view rather than a copy, so the result is valid only until the buffer is reused. */
   bytes(): Uint8Array {
     const length = this.uint();
     const at = this.#take(length);
@@ -196,14 +196,14 @@ export class Reader {
     return at < 0 ? null : this.buffer.subarray(at, at + length - 1);
   }
 
-  /** As `bytes`, a copy. */
+  /** Like `bytes`, but returns a copy. */
   kept(): Uint8Array {
     const length = this.uint();
     const at = this.#take(length);
     return at < 0 ? EMPTY : keep(this.buffer, at, at + length);
   }
 
-  /** As `maybeBytes`, a copy. */
+  /** Like `maybeBytes`, but returns a copy. */
   maybeKept(): Uint8Array | null {
     const length = this.uint();
     if (length === 0) return null;
@@ -223,10 +223,10 @@ export class Reader {
 }
 
 const EMPTY = new Uint8Array();
-/** Up to this many bytes a loop is faster than a call of the engine. */
+/** Up to this many bytes, a loop is faster than a native call. */
 const SHORT = 32;
 
-/** Little-endian, as everywhere. */
+/** Writes a little-endian 32-bit integer. All wire formats are little-endian. */
 export function writeU32(bytes: Uint8Array, at: number, x: number): void {
   bytes[at] = x;
   bytes[at + 1] = x >>> 8;

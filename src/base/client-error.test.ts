@@ -24,11 +24,11 @@ test.each([
   expect(describeError(thrown)).toBe(text);
 });
 
-test('a long message is truncated', () => {
+test('truncates a long message', () => {
   expect(describeError(new Error('x'.repeat(10_000)))).toHaveLength(300);
 });
 
-test('the Response that a write returns is not taken for an outcome', () => {
+test('does not mistake a fetch Response for an outcome', () => {
   const outcome = outcomeOfAnswer({ f: 'write', key: 0, value: 1 }, new Response() as never);
   expect(outcome).toEqual({ type: 'ok', value: 1 });
 });

@@ -1,11 +1,11 @@
-/** Describes and classifies what the code of a target throws. */
+/** Describes and classifies the errors that a target's code throws. */
 import { redact } from './secrets.ts';
 import { UserError } from './user-error.ts';
 
-/** An error is stored with every operation that it ends, so its text is limited. */
+/** The error text is stored with every operation that it ends, so its length is limited. */
 const MAX_LENGTH = 300;
 const MAX_FRAMES = 10;
-/** The files from which hermes calls a target. The stack is cut there. */
+/** Matches the files from which hermes calls a target. The stack trace is truncated there. */
 const CALLERS = /\/(?:session|until-ready|target-hooks|programs-of)\.[jt]s:/;
 
 /** `fetch` reports network errors as a `TypeError` with one of these messages. */
@@ -28,7 +28,7 @@ export function isProgrammingError(thrown: unknown): thrown is Error {
   return ![thrown, thrown.cause].some((error) => NETWORK_CODE.test(code(error)));
 }
 
-/** Reports that a function of the target threw, with the stack that leads to the line. */
+/** Builds the error for a target hook that threw, including the stack frames in the target's code. */
 export function targetError(hook: string, thrown: unknown): UserError {
   if (thrown instanceof UserError) return thrown;
   const frames = (thrown instanceof Error ? (thrown.stack ?? '') : '')
@@ -45,7 +45,7 @@ export function targetError(hook: string, thrown: unknown): UserError {
   );
 }
 
-/** An `AggregateError` of a refused connection has a code and no message. */
+/** The `AggregateError` for a refused connection has a code but no message. */
 function message(thrown: unknown): string {
   if (thrown instanceof Error) return thrown.message || code(thrown) || thrown.name;
   const own = (thrown as { readonly message?: unknown } | null | undefined)?.message;

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Clock } from './clock.ts';
 
-test('whole microseconds, offset and rate applied, never set back', () => {
+test('returns whole microseconds, applies offset and rate, and never goes backward', () => {
   let trueUs = 1000.7;
   const clock = new Clock(() => trueUs, 50);
   expect(clock.nowUs()).toBe(1050);
@@ -18,12 +18,12 @@ test('whole microseconds, offset and rate applied, never set back', () => {
   expect(clock.nowUs()).toBe(26_250);
 });
 
-test('after a jump back it stands still, and timers wait for that too', () => {
+test('stalls after a backward jump and delays timers accordingly', () => {
   let trueUs = 0;
   const clock = new Clock(() => trueUs, 1000);
   clock.bump(-400);
   expect(clock.nowUs()).toBe(1000);
-  expect(clock.errorUs(), 'what is read stands still').toBe(0);
+  expect(clock.errorUs(), 'the reading does not change').toBe(0);
   expect(clock.trueMs(600)).toBe(1);
   trueUs += 300;
   expect(clock.nowUs()).toBe(1000);
@@ -33,7 +33,7 @@ test('after a jump back it stands still, and timers wait for that too', () => {
   expect(clock.errorUs()).toBe(-400);
 });
 
-test('the wall clock is skewed apart', () => {
+test('skews the wall clock independently', () => {
   const clock = new Clock(
     () => 0,
     0,
@@ -43,7 +43,7 @@ test('the wall clock is skewed apart', () => {
   expect([clock.wallMs(), clock.skewMs, clock.nowUs()]).toEqual([1400, -3600, 0]);
 });
 
-test('it never goes back, and says when it will first show a time', () => {
+test('is monotonic and predicts when it will first reach a time', () => {
   const law = fc.record({ offsetUs: fc.nat(1e9), ppm: fc.integer({ min: -2000, max: 2000 }) });
   fc.assert(
     fc.property(law, fc.nat(1e10), fc.nat(1e6), ({ offsetUs, ppm }, at, more) => {

@@ -1,13 +1,12 @@
 /**
- * The local clock of a replica: whole microseconds, monotonic, never set back. It may start at any value: only
- * differences count. It shows `floor(offset + rate · true time)`. Clock faults change offset and rate, so that they
- * never touch the machine's clock. The owner provides true time: the host from the machine's clock, the simulator from
- * its own.
+ * A replica's monotonic local clock, in whole microseconds. It may start at any value, so only differences are
+ * meaningful. It reads `floor(offset + rate · true time)`. Clock faults change the offset and rate, and never touch the
+ * system clock. True time comes from the system clock on a real host and from virtual time in the simulator.
  */
 export class Clock {
   readonly #trueUs: () => number;
   readonly #wallMs: () => number;
-  /** Offset from true time when the clock began. */
+  /** The offset from true time when the clock was created. */
   readonly #beganUs: number;
   #offset: number;
   #rate = 1;
@@ -15,8 +14,8 @@ export class Clock {
   #skewMs = 0;
 
   /**
-   * @param trueUs true time in microseconds, never a value that the event loop has cached
-   * @param wallMs wall clock in ms since 1970
+   * @param trueUs Returns true time in microseconds. It must not be a value cached by the event loop.
+   * @param wallMs Returns the wall-clock time in milliseconds since the epoch.
    */
   constructor(trueUs: () => number, offsetUs = 0, wallMs: () => number = () => 0) {
     this.#trueUs = trueUs;
@@ -25,37 +24,37 @@ export class Clock {
     this.#beganUs = offsetUs;
   }
 
-  /** Local time now, in µs. */
+  /** Returns the local time in microseconds. */
   nowUs(): number {
     const now = Math.floor(this.#rawUs());
     if (now > this.#last) this.#last = now;
     return this.#last;
   }
 
-  /** Wall clock of this node, in ms. Only incarnations are taken from it. */
+  /** Returns the node's wall-clock time in milliseconds. It is used only to derive incarnation numbers. */
   wallMs(): number {
     return this.#wallMs() + this.#skewMs;
   }
 
-  /** True milliseconds until the local clock has moved on by `us`. */
+  /** Returns the true milliseconds that it takes for the local clock to advance by `us`. */
   trueMs(us: number): number {
     const still = Math.max(0, this.#last - this.#rawUs());
     return (us + still) / this.#rate / 1000;
   }
 
-  /** First true time, in whole µs, at which it shows `us` or more, if it keeps its present rate. */
+  /** Returns the first true time, in microseconds, at which the clock reads at least `us` at its current rate. */
   trueUsAt(us: number): number {
     let at = Math.floor((us - this.#offset) / this.#rate) - 1;
     while (this.#offset + this.#rate * at < us) at++;
     return at;
   }
 
-  /** How far the clock is ahead of one that was equal at the beginning and ran true, in µs. */
+  /** Returns how far the clock has drifted ahead of an ideal clock with the same start, in microseconds. */
   errorUs(): number {
     return this.nowUs() - Math.floor(this.#beganUs + this.#trueUs());
   }
 
-  /** Speed relative to true time. */
+  /** The speed of the clock relative to true time. */
   get rate(): number {
     return this.#rate;
   }
@@ -64,20 +63,20 @@ export class Clock {
     return this.#skewMs;
   }
 
-  /** Moves the clock. It never goes back: it stands still until the moved time has caught up with it. */
+  /** Shifts the clock. After a backward shift, the clock stalls until the shifted time catches up. */
   bump(us: number): void {
     this.nowUs();
     this.#offset += us;
   }
 
-  /** Runs at `rate` times true time from now on (0.5 … 2), without a jump. */
+  /** Changes the rate (0.5 to 2 times true time) without making the clock jump. */
   setRate(rate: number): void {
     const now = this.#trueUs();
     this.#offset += (this.#rate - rate) * now;
     this.#rate = rate;
   }
 
-  /** Sets the error of the wall clock, in ms. */
+  /** Sets the skew of the wall clock, in milliseconds. */
   setSkew(ms: number): void {
     this.#skewMs = ms;
   }

@@ -16,7 +16,7 @@ const bytes = fc.oneof(
   fc.string({ unit: 'binary', maxLength: 40 }).map((text) => Buffer.from(text)),
 );
 
-test('bytes become the text that Node makes of them', () => {
+test('decodes bytes in the same way as Node', () => {
   fc.assert(
     fc.property(bytes, (run) => {
       const node = Buffer.from(run);
@@ -30,7 +30,7 @@ test('bytes become the text that Node makes of them', () => {
   );
 });
 
-test('text becomes the bytes that Node makes of it', () => {
+test('encodes text in the same way as Node', () => {
   const text = fc.oneof(
     fc.string({ maxLength: 80 }),
     fc.string({ unit: 'binary', maxLength: 80 }),
@@ -51,6 +51,6 @@ test('text becomes the bytes that Node makes of it', () => {
   );
 });
 
-test('a mark of the byte order is text as any other', () => {
+test('preserves a byte order mark', () => {
   expect(utf8Text(Buffer.from('\ufeffa'))).toBe('\ufeffa');
 });

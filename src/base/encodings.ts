@@ -1,16 +1,16 @@
-/** Text as bytes and back, the same in Node and in a page. */
+/** Converts between text and bytes, identically in Node and in the browser. */
 import { allocate, sameBytes } from './memory.ts';
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 const wide = new TextDecoder('utf-16le', { ignoreBOM: true });
 
-/** Up to this many characters a loop is faster than a call of the engine. */
+/** Up to this many characters, a loop is faster than a native call. */
 const SHORT = 32;
 
 export function utf8Bytes(text: string): Uint8Array {
   const bytes = allocate(text.length);
-  // If not all of the text fitted, it is not pure ASCII.
+  // If the text does not fit in one byte per character, it is not pure ASCII.
   return encoder.encodeInto(text, bytes).read === text.length ? bytes : encoder.encode(text);
 }
 
@@ -20,32 +20,32 @@ export function utf8Text(bytes: Uint8Array): string {
   return isPlain ? latin1Text(bytes) : decoder.decode(bytes);
 }
 
-/** The text; undefined if the bytes are not valid UTF-8. */
+/** Decodes UTF-8, or returns undefined if the bytes are not valid UTF-8. */
 export function exactText(bytes: Uint8Array): string | undefined {
   const text = utf8Text(bytes);
   return sameBytes(utf8Bytes(text), bytes) ? text : undefined;
 }
 
-/** A byte for each char, which must be below 256. */
+/** Encodes each character as one byte. All character codes must be below 256. */
 export function latin1Bytes(text: string): Uint8Array {
   const bytes = allocate(text.length);
-  // For ASCII, UTF-8 gives the same bytes, and the engine is faster at it.
+  // For ASCII, UTF-8 yields the same bytes, and the native encoder is faster.
   if (text.length > SHORT && encoder.encodeInto(text, bytes).read === text.length) return bytes;
   for (let i = 0; i < bytes.length; i++) bytes[i] = text.charCodeAt(i);
   return bytes;
 }
 
-/** Arrays of each length, reused by `latin1Text`. */
+/** One scratch array per length, reused by `latin1Text`. */
 const CODES = Array.from({ length: SHORT + 1 }, (_, length) => Array<number>(length).fill(0));
 
-/** A char for each byte of `bytes[start … end)`. */
+/** Decodes each byte of `bytes[start … end)` as one character. */
 export function latin1Text(bytes: Uint8Array, start = 0, end = bytes.length): string {
   if (end - start > SHORT) {
     const run = bytes.subarray(start, end);
-    // A `TextDecoder` takes "latin1" for windows-1252. As UTF-16 each byte becomes the right character.
+    // `TextDecoder` treats "latin1" as windows-1252. Widening the bytes to UTF-16 yields the correct characters.
     return isAscii(run) ? decoder.decode(run) : wide.decode(new Uint16Array(run));
   }
-  // One call for all characters: a string that grows by concatenation is kept as a chain of pieces.
+  // Build the string in one call, because repeated concatenation would produce a rope.
   const codes = CODES[end - start] as number[];
   for (let i = start; i < end; i++) codes[i - start] = bytes[i] as number;
   return String.fromCharCode.apply(null, codes);
@@ -71,7 +71,7 @@ export function base64Bytes(text: string): Uint8Array {
   return bytes.subarray(0, at);
 }
 
-/** Value of each character. */
+/** The 6-bit value of each base64 character. */
 const SIX_BITS: readonly (number | undefined)[] = Array.from({ length: 128 }, (_, code) => {
   const char = String.fromCharCode(code).replace('-', '+').replace('_', '/');
   const six = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/'.indexOf(char);

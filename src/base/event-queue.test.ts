@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { EventQueue } from './event-queue.ts';
 
-test('things come in order of time, those of one moment in the order they were put in', () => {
+test('pops items in time order, and in insertion order for equal times', () => {
   fc.assert(
     fc.property(fc.array(fc.nat(20), { maxLength: 300 }), (times) => {
       const queue = new EventQueue<{ at: number; order: number }>();
@@ -23,7 +23,7 @@ test('things come in order of time, those of one moment in the order they were p
   );
 });
 
-test('pushing and popping in turn keeps the order', () => {
+test('preserves the order when pushes and pops are interleaved', () => {
   const operation = fc.option(fc.nat(50));
   fc.assert(
     fc.property(fc.array(operation, { maxLength: 200 }), (operations) => {

@@ -1,4 +1,4 @@
-/** What is to come, the earliest first; of one time in the order in which it was added. A heap over typed arrays. */
+/** A priority queue of future events, ordered by time and then by insertion. It is a binary heap on typed arrays. */
 export class EventQueue<T> {
   #times = new Float64Array(64);
   #orders = new Float64Array(64);
@@ -10,14 +10,14 @@ export class EventQueue<T> {
     return this.#size;
   }
 
-  /** Puts `item` at `atUs`. */
+  /** Schedules `item` at time `atUs`. */
   push(atUs: number, item: T): void {
     if (this.#size === this.#times.length) this.#grow();
     const order = this.#pushed++;
     let at = this.#size++;
     while (at > 0) {
       const parent = (at - 1) >> 1;
-      // A new item has the latest order, so a parent of the same time stays above it.
+      // A new item has the highest sequence number, so a parent with the same time stays above it.
       if ((this.#times[parent] as number) <= atUs) break;
       this.#move(parent, at);
       at = parent;
@@ -25,17 +25,17 @@ export class EventQueue<T> {
     this.#put(at, atUs, order, item);
   }
 
-  /** Time of the earliest item; infinite if there is none. */
+  /** Returns the time of the earliest item, or infinity if the queue is empty. */
   nextUs(): number {
     return this.#size === 0 ? Number.POSITIVE_INFINITY : (this.#times[0] as number);
   }
 
-  /** The earliest item; undefined if there is none. */
+  /** The earliest item, or undefined if the queue is empty. */
   get first(): T | undefined {
     return this.#items[0];
   }
 
-  /** Removes and returns the earliest item; undefined if there is none. */
+  /** Removes and returns the earliest item, or undefined if the queue is empty. */
   pop(): T | undefined {
     if (this.#size === 0) return undefined;
     const first = this.#items[0];

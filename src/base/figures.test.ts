@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { count, duration, plural } from './figures.ts';
 
-test('numbers are grouped by thousands, and agree with their noun', () => {
+test('groups digits by thousands and pluralizes the noun', () => {
   expect(count(1234567)).toBe('1,234,567');
   for (const n of [0, 12, 123, 1234, -123, -1234, 123_456, 1e15, 2 ** 53, 1234.5678, Infinity])
     expect(count(n)).toBe(n.toLocaleString('en-US'));
@@ -9,7 +9,7 @@ test('numbers are grouped by thousands, and agree with their noun', () => {
   expect(plural(2, 'loss', 'losses')).toBe('2 losses');
 });
 
-test('durations have three significant digits and the unit that fits', () => {
+test('formats durations with three significant digits and a suitable unit', () => {
   const shown = [0, 0.2134, 14, 99.94, 99.96, 999.4, 1234, 9_996, 48_321, 119_900].map(duration);
   expect(shown).toEqual([
     '0 ms',

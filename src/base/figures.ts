@@ -1,19 +1,22 @@
-/** Figures as people read them: thousands separated, three significant digits, always a unit. */
+/** Formats numbers and durations for display. */
 
-/** `2,000`. For whole numbers `Intl` is avoided: to set it up takes longer than to check a small history. */
+/**
+ * Formats a number with thousands separators, such as `2,000`. Integers avoid `Intl`, which takes longer to initialize
+ * than a small history takes to check.
+ */
 export function count(n: number): string {
   if (!Number.isSafeInteger(n)) return n.toLocaleString('en-US');
   return String(n).replace(/\B(?=(?:\d{3})+$)/g, ',');
 }
 
-/** `1 key`, `2,000 keys`. */
+/** Formats a count with its noun, such as `1 key` or `2,000 keys`. */
 export function plural(n: number, one: string, many = `${one}s`): string {
   return `${count(n)} ${n === 1 ? one : many}`;
 }
 
 const MINUTES_FROM_MS = 119_950;
 
-/** Three significant digits and a unit: `0.21 ms`, `14 ms`, `1.2 s`, `48.3 s`, `3 min 20 s`. */
+/** Formats a duration with three significant digits and a unit, such as `0.21 ms`, `48.3 s` or `3 min 20 s`. */
 export function duration(ms: number): string {
   if (ms >= MINUTES_FROM_MS) {
     const seconds = Math.round(ms / 1000);
@@ -24,7 +27,7 @@ export function duration(ms: number): string {
   return ms >= 99.95 ? `${Math.round(ms)} ms` : `${Number(ms.toPrecision(3))} ms`;
 }
 
-/** With a capital letter for the beginning of a sentence, unless it begins with the name of a node. */
+/** Capitalizes the first letter, unless the text starts with a node name. */
 export function capital(text: string): string {
   if (/^n\d/.test(text)) return text;
   return `${text.slice(0, 1).toUpperCase()}${text.slice(1)}`;

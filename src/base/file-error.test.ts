@@ -4,7 +4,7 @@ import { fileError } from './file-error.ts';
 const thrown = (code: string, message: string): Error =>
   Object.assign(new Error(message), { code });
 
-test('an errno is told in words, without the system call and the path twice', () => {
+test('describes an errno without the system call or a repeated path', () => {
   const full = fileError(
     'x.html',
     'written',
@@ -18,9 +18,9 @@ test('an errno is told in words, without the system call and the path twice', ()
   );
 });
 
-test('what is no errno is told as it stands', () => {
+test('reports other errors unchanged', () => {
   const torn = fileError('x.gz', 'read', thrown('Z_BUF_ERROR', 'unexpected end of file'));
   expect(torn.message).toBe('x.gz cannot be read: unexpected end of file.');
-  expect(torn.hint).toMatch(/ends too early/);
+  expect(torn.hint).toMatch(/is truncated/);
   expect(fileError('x', 'read', new Error('strange')).hint).toBeUndefined();
 });

@@ -1,28 +1,29 @@
-/** Errors of the file system as sentences, with what the user can do about them. */
+/** Converts file system errors to messages with a suggested fix. */
 import { UserError } from './user-error.ts';
 
-/** Errors that the user can mend, by errno, each with what to do. */
+/** The suggested fix for each error code that the user can resolve. */
 const MENDABLE: Readonly<Record<string, string>> = {
-  EACCES: 'Check who owns that path and what it permits.',
-  EADDRINUSE: 'Choose another port, or stop the program that holds it.',
+  EACCES: 'Check the owner and permissions of that path.',
+  EADDRINUSE: 'Choose another port, or stop the program that is using it.',
   EDQUOT: 'Free some of your disk quota.',
-  EISDIR: 'Name a file, not a folder.',
+  EISDIR: 'Specify a file, not a directory.',
   EMFILE: 'Raise the limit on open files (ulimit -n).',
-  ENFILE: 'The machine is out of file handles: stop some programs.',
+  ENFILE: 'The system has run out of file handles; stop some programs.',
   ENOENT: 'Check the spelling of that path.',
   ENOSPC: 'Free some space on that disk.',
-  ENOTDIR: 'A part of that path is a file where a folder should be.',
-  EPERM: 'This needs rights you do not have; hermes doctor says which.',
-  EROFS: 'That file system is read-only: choose another place.',
-  Z_BUF_ERROR: 'Its gzip ends too early: copy the file again, or unpack what is there (zcat).',
+  ENOTDIR: 'A component of that path is a file, not a directory.',
+  EPERM: 'This requires additional privileges; run hermes doctor for details.',
+  EROFS: 'That file system is read-only; choose another location.',
+  Z_BUF_ERROR:
+    'The gzip stream is truncated; copy the file again, or recover the readable part with zcat.',
 };
 
-/** What to do about an errno; undefined: there is no known remedy. */
+/** Returns the suggested fix for an error code, if there is one. */
 export function mendOf(errno: string | undefined): string | undefined {
   return MENDABLE[errno ?? ''];
 }
 
-/** `mine.html cannot be written: no space left on device.` and what to do. */
+/** Builds an error such as `mine.html cannot be written: no space left on device.`, with a suggested fix. */
 export function fileError(path: string, done: 'read' | 'written', error: unknown): UserError {
   return new UserError(
     `${path} cannot be ${done}: ${reasonOf(error)}.`,
@@ -30,7 +31,7 @@ export function fileError(path: string, done: 'read' | 'written', error: unknown
   );
 }
 
-/** Node's `ENOSPC: no space left on device, write` without the letters and the system call. */
+/** Strips the error code and system call from a Node message such as `ENOSPC: no space left on device, write`. */
 export function reasonOf(error: unknown): string {
   const { message } = error as Error;
   return /^[A-Z]+: (.*?), \w+/.exec(message)?.[1] ?? message;

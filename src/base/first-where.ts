@@ -1,4 +1,7 @@
-/** The first of the indices 0 to n − 1 for which `holds` is true; n: none. It must stay true from there on. */
+/**
+ * Returns the first index below `n` for which `holds` is true, or `n` if there is none. This is a binary search, so
+ * `holds` must be monotonic.
+ */
 export function firstWhere(n: number, holds: (i: number) => boolean): number {
   let [low, high] = [0, n];
   while (low < high) {

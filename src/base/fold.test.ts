@@ -2,14 +2,14 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { fold } from './fold.ts';
 
-test('what fits, and what no terminal reads, stays as it is', () => {
+test('leaves text unchanged if it fits or there is no terminal', () => {
   expect(fold('a line  of words', 40)).toBe('a line  of words');
   const long = 'word '.repeat(40);
   expect(fold(long, undefined)).toBe(long);
   expect(fold(long, 0)).toBe(long);
 });
 
-test('what goes on stands below where it began', () => {
+test('indents continuation lines to where the text began', () => {
   expect(fold('  served       longest gap for clients of live nodes 2.89 s (n3)', 40)).toBe(
     '  served       longest gap for clients\n               of live nodes 2.89 s (n3)',
   );
@@ -18,7 +18,7 @@ test('what goes on stands below where it began', () => {
   );
 });
 
-test('a figure keeps its unit, and what is behind a mark stays behind it', () => {
+test('keeps a number with its unit and indents past a status mark', () => {
   expect(fold('  clients      ok 665, mismatch 101, fail 25 in 10.2 s', 52)).toBe(
     '  clients      ok 665, mismatch 101, fail 25 in\n               10.2 s',
   );
@@ -27,31 +27,31 @@ test('a figure keeps its unit, and what is behind a mark stays behind it', () =>
   );
 });
 
-describe('lines to paste', () => {
-  test('are broken for the shell, and a flag keeps its value', () => {
+describe('shell commands', () => {
+  test('are wrapped with backslashes, keeping each flag with its value', () => {
     expect(fold('  again        hermes fuzz --runtime process --nodes 3 --seed 7', 40)).toBe(
       '  again        hermes fuzz \\\n                 --runtime process \\\n                 --nodes 3 --seed 7',
     );
   });
-  test('what is quoted stays together', () => {
+  test('are not wrapped inside quotes', () => {
     expect(fold("$ hermes check x.jsonl --log-pattern 'panic at the end of it'", 40)).toBe(
       "$ hermes check x.jsonl \\\n  --log-pattern 'panic at the end of it'",
     );
   });
 });
 
-test('a path that is wider than its place moves left, and is never broken', () => {
+test('outdents a path that does not fit instead of breaking it', () => {
   const path = '/work/histories/examples/read.check.html';
   expect(fold(`  page         ${path}`, 50)).toBe(`  page\n    ${path}`);
 });
 
-test('a picture ends at the edge', () => {
+test('truncates a diagram at the edge', () => {
   expect(fold(`   3  c0 write b ──────▶│ W 2.0=b       │`, 30)).toBe(
     '   3  c0 write b ──────▶│ W 2…',
   );
 });
 
-test('no word is broken or lost, and no line is too wide but for a single word', () => {
+test('never breaks or drops a word, and exceeds the width only for a single word', () => {
   const word = fc.stringMatching(/^[a-z,.:]{1,15}$/);
   fc.assert(
     fc.property(
@@ -66,7 +66,7 @@ test('no word is broken or lost, and no line is too wide but for a single word',
   );
 });
 
-test('colours take no room', () => {
+test('ignores color codes when measuring width', () => {
   expect(fold('\u001b[32m✔ valid\u001b[39m   a few words', 26)).toBe(
     '\u001b[32m✔ valid\u001b[39m   a few words',
   );

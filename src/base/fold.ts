@@ -1,23 +1,21 @@
-/**
- * Wraps text for a terminal that is narrower than its lines: between words, where the terminal would break within them.
- * Pure.
- */
+/** Wraps text at word boundaries for a narrow terminal, which would otherwise break lines inside words. */
 import { WORD } from './wrap.ts';
 
-/** Characters of drawings. A line of a drawing is cut at the edge, since it cannot be wrapped. */
+/** Matches the box-drawing characters of diagrams. Such lines cannot be wrapped, so they are truncated. */
 const PICTURE = /[│┼├┤╧⋮]/;
 
-/** Narrower widths are ignored; some terminals report 0. */
+/** Narrower widths are ignored, because some terminals report 0. */
 const LEAST = 20;
 
-/** True: a command to paste, perhaps after a prompt. Where it is broken, lines need a backslash. */
+/** Returns whether the text is a shell command, optionally after a prompt. Wrapping a command requires backslashes. */
 export function isCommand(text: string): boolean {
   return /^(\$ )?((npx |pnpm exec |yarn |bunx |\S+\/)?hermes|node \S+\.[jt]s) [^·]*$/.test(text);
 }
 
 /**
- * Wraps `text` to `columns`. The next lines are indented to where the text began, after a label if there is one. A word
- * that is wider than a line (a path) stays whole. Undefined or 0 columns: there is no terminal, and nothing is changed.
+ * Wraps `text` to `columns`. Continuation lines are indented to where the text began, after any label. A word that is
+ * wider than a line, such as a path, is not broken. The text is unchanged if `columns` is undefined or 0, which means
+ * that there is no terminal.
  */
 export function fold(text: string, columns: number | undefined): string {
   if (columns === undefined || columns < LEAST) return text;
@@ -43,13 +41,13 @@ function foldLine(line: string, columns: number): string[] {
     }
     lines.push(current.trimEnd() + mark);
     const word = part.trimStart();
-    // A word that is too wide for its indentation begins further left, which may keep it in one line.
+    // Outdent a word that does not fit at the usual indentation, so that it may still fit on one line.
     current = ' '.repeat(hang + width(word) <= columns ? hang : Math.min(hang, 4)) + word;
   }
   return [...lines, current];
 }
 
-/** The words of a command, each flag together with its value if both fit into a line. */
+/** Splits a command into words, keeping each flag with its value if both fit on a line. */
 function commandParts(line: string, room: number): string[] {
   const pairs = line.match(/ *(?:--?[\w-]+ +(?=[^\s-]))?(?:'[^']*'|"[^"]*"|[^\s'"])+/g) ?? [];
   return pairs.flatMap((pair) =>
@@ -59,7 +57,10 @@ function commandParts(line: string, room: number): string[] {
   );
 }
 
-/** Where the text of a line begins: after its mark, and after its label if that leaves half of the terminal. */
+/**
+ * Returns the column where a line's text begins: after its status mark, and after its label if that leaves half the
+ * terminal.
+ */
 function beginOf(line: string, columns: number): number {
   const indent = /^ *(?:[✔✘┄?] )?/.exec(line)?.[0].length ?? 0;
   const label = /^ *\S+(?: \S+)* {2,}(?=\S)/.exec(line)?.[0].length ?? indent;

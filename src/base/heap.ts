@@ -1,10 +1,10 @@
-/** A heap of numbers, ordered by their keys, the least first. */
+/** A binary min-heap of integers, ordered by their keys. */
 export class Heap {
   readonly #key: Int32Array;
   #items = new Int32Array(64);
   size = 0;
 
-  /** The key of a number must not change while it is in the heap. */
+  /** An item's key must not change while it is in the heap. */
   constructor(key: Int32Array) {
     this.#key = key;
   }
@@ -29,7 +29,7 @@ export class Heap {
     items[i] = item;
   }
 
-  /** The size must not be 0. */
+  /** Removes and returns the item with the smallest key. The heap must not be empty. */
   pop(): number {
     const items = this.#items;
     const key = this.#key;

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Histogram } from './histogram.ts';
 
-test('every percentile is right to 0.8 %, never below the true one', () => {
+test('reports percentiles within 0.8% and never below the true value', () => {
   const values = fc.array(fc.integer({ min: 0, max: 60_000_000_000 }), { minLength: 1 });
   fc.assert(
     fc.property(values, fc.integer({ min: 1, max: 100 }), (xs, percent) => {
@@ -18,11 +18,11 @@ test('every percentile is right to 0.8 %, never below the true one', () => {
   );
 });
 
-test('an empty one says 0', () => {
+test('reports 0 when empty', () => {
   expect(new Histogram().percentile(99)).toBe(0);
 });
 
-test('two that were merged say what one would have said of all', () => {
+test('gives the same result after a merge as one histogram of all values', () => {
   const values = fc.array(fc.integer({ min: 0, max: 1e9 }), { maxLength: 50 });
   fc.assert(
     fc.property(values, values, (left, right) => {

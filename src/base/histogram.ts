@@ -1,16 +1,16 @@
-/** A histogram for latencies: 128 buckets for each power of two, so that every figure is exact to 0.8 %. */
+/** A latency histogram with 128 buckets per power of two, which makes every value accurate to 0.8%. */
 const BITS = 7;
 const PER_OCTAVE = 2 ** BITS;
-/** Whole numbers below 2^44: five hours in nanoseconds. */
+/** The buckets cover integers below 2^44, or about five hours in nanoseconds. */
 const BUCKETS = (44 - BITS + 1) * PER_OCTAVE;
 
 export class Histogram {
-  /** Number of values in each bucket. Can be sent elsewhere and merged there. */
+  /** The number of values in each bucket. It can be sent to another thread or process and merged there. */
   readonly counts = new Uint32Array(BUCKETS);
   count = 0;
   max = 0;
 
-  /** Adds a whole number, 0 or more. */
+  /** Records a non-negative integer. */
   add(x: number): void {
     const i = Math.min(BUCKETS - 1, bucket(x));
     this.counts[i] = (this.counts[i] as number) + 1;
@@ -18,14 +18,14 @@ export class Histogram {
     if (x > this.max) this.max = x;
   }
 
-  /** Adds all that another one holds. */
+  /** Adds all values from another histogram. */
   merge({ counts, count, max }: Pick<Histogram, 'counts' | 'count' | 'max'>): void {
     for (const [i, n] of counts.entries()) this.counts[i] = (this.counts[i] as number) + n;
     this.count += count;
     this.max = Math.max(this.max, max);
   }
 
-  /** The smallest value that `percent` of all values do not exceed; 0 when empty. */
+  /** Returns the smallest value that `percent` percent of the values do not exceed, or 0 if the histogram is empty. */
   percentile(percent: number): number {
     let left = Math.ceil((this.count * percent) / 100);
     if (left === 0) return 0;
@@ -37,7 +37,9 @@ export class Histogram {
   }
 }
 
-/** Values below 2^7 have a bucket each; above, the exponent and the next seven bits name one. */
+/**
+ * Values below 2^7 each have their own bucket. Larger values are bucketed by their exponent and the next seven bits.
+ */
 function bucket(x: number): number {
   if (x < PER_OCTAVE) return x;
   const exponent = Math.floor(Math.log2(x)) - BITS;
@@ -45,7 +47,7 @@ function bucket(x: number): number {
   return (exponent + 1) * PER_OCTAVE + mantissa;
 }
 
-/** Largest value of a bucket. */
+/** Returns the largest value in a bucket. */
 function upper(i: number): number {
   if (i < PER_OCTAVE) return i;
   const exponent = Math.floor(i / PER_OCTAVE) - 1;

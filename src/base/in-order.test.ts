@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { inOrder } from './in-order.ts';
 
-/** Work that ends when it is told to; what is under way. */
+/** Creates tasks that the test completes manually, and tracks which ones have started. */
 function byHand(): {
   work: (item: string, lane: number) => Promise<string>;
   begun: string[];
@@ -26,7 +26,7 @@ function byHand(): {
 
 const settled = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 
-test('results come in the order of the items, however they end; a lane that is free takes the next', async () => {
+test('yields results in item order and starts the next item when a lane is free', async () => {
   const { work, begun, end } = byHand();
   const results = inOrder(['a', 'b', 'c', 'd'], 2, work);
   const first = results.next();
@@ -46,7 +46,7 @@ test('results come in the order of the items, however they end; a lane that is f
   expect((await results.next()).done).toBe(true);
 });
 
-test('what nobody takes is not done without end', async () => {
+test('stops working ahead when results are not consumed', async () => {
   const begun: number[] = [];
   const items = Array.from({ length: 100 }, (_, i) => i);
   const results = inOrder(items, 2, async (i) => begun.push(i));
@@ -62,7 +62,7 @@ test('what nobody takes is not done without end', async () => {
   expect(begun.length).toBe(before + 1);
 });
 
-test('the first that fails ends it; what failed behind it is nobody’s', async () => {
+test('stops at the first failure and ignores later failures', async () => {
   const { work, begun, end, fail } = byHand();
   const results = inOrder(['a', 'b', 'c'], 2, work);
   const first = results.next();
@@ -75,7 +75,7 @@ test('the first that fails ends it; what failed behind it is nobody’s', async 
   expect(begun).toEqual(['a in 0', 'b in 1']);
 });
 
-test('nothing of nothing', async () => {
+test('yields nothing for no items', async () => {
   const { work, begun } = byHand();
   expect((await inOrder([], 3, work).next()).done).toBe(true);
   expect(begun).toEqual([]);

@@ -1,13 +1,13 @@
-/** Does several pieces of work at a time, and returns the results in the order of the items. */
+/** Runs tasks concurrently and yields their results in input order. */
 
-/** Number of results for each lane that may wait for earlier ones. */
+/** The number of results per lane that may be buffered while waiting for earlier ones. */
 const AHEAD = 8;
 
 /**
- * Does `work` for every item, at most `lanes` (1 or more) at a time, and yields the results in the order of
- * the items. A lane is used by one item at a time, and takes the next one as soon as it is free, unless too
- * many results wait to be taken. Rejects with what `work` rejected with for the first item that it did for;
- * nothing is begun after that, nor once nobody takes results any more.
+ * Runs `work` for every item with a concurrency of `lanes` (at least 1), and yields the results in item order. Each
+ * lane runs one item at a time and takes the next as soon as it is free, unless too many results are buffered. If
+ * `work` rejects, this rejects with the error of the earliest failed item. No new work starts after a failure or after
+ * the consumer stops.
  */
 export async function* inOrder<T, R>(
   items: readonly T[],

@@ -1,4 +1,4 @@
-/** A growing column of 32-bit integers. */
+/** A growable array of 32-bit integers. */
 export class IntList {
   a: Int32Array;
   n = 0;
@@ -7,14 +7,14 @@ export class IntList {
     this.a = new Int32Array(capacity);
   }
 
-  /** Appends a number; returns its place. */
+  /** Appends a number and returns its index. */
   push(x: number): number {
     if (this.n === this.a.length) this.#widen(this.n + 1);
     this.a[this.n] = x;
     return this.n++;
   }
 
-  /** Appends `by` zeros; returns the place of the first. */
+  /** Appends `by` zeros and returns the index of the first. */
   grow(by: number): number {
     const place = this.n;
     this.n += by;
@@ -22,12 +22,12 @@ export class IntList {
     return place;
   }
 
-  /** Makes room for so many numbers in all. */
+  /** Ensures capacity for `n` numbers in total. */
   reserve(n: number): void {
     if (n > this.a.length) this.#widen(n);
   }
 
-  /** All numbers, without a copy; valid until the next push. */
+  /** Returns a view of the contents, which is valid until the next push. */
   view(): Int32Array {
     return this.a.subarray(0, this.n);
   }
@@ -39,7 +39,7 @@ export class IntList {
   }
 }
 
-/** `n` entries, all −1. */
+/** Returns an array of `n` entries filled with −1. */
 export function minusOnes(n: number): Int32Array {
   return new Int32Array(n).fill(-1);
 }

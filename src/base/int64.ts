@@ -1,6 +1,6 @@
 import { latin1Text } from './encodings.ts';
 
-/** The 64-bit integer whose shortest decimal these bytes are, as Redis reads them; undefined: none. */
+/** Parses a 64-bit integer in canonical decimal form, as Redis does. Returns undefined for anything else. */
 export function int64Of(bytes: Uint8Array): bigint | undefined {
   if (bytes.length > 20) return undefined;
   const text = latin1Text(bytes);

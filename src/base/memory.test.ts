@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { joined, keep, sameBytes } from './memory.ts';
 
-test('what is kept stays as it was, whatever is kept after it and becomes of its source', () => {
+test('keeps a copy intact despite later allocations and changes to its source', () => {
   const run = fc.uint8Array({ maxLength: 300 });
   fc.assert(
     fc.property(fc.array(run, { maxLength: 200 }), (runs) => {
@@ -17,7 +17,7 @@ test('what is kept stays as it was, whatever is kept after it and becomes of its
   );
 });
 
-test('equal bytes are equal, absent is equal to absent only', () => {
+test('compares bytes by content and treats null as equal only to null', () => {
   expect(sameBytes(null, null)).toBe(true);
   expect(sameBytes(null, new Uint8Array())).toBe(false);
   expect(sameBytes(Buffer.from('a'), null)).toBe(false);
@@ -26,7 +26,7 @@ test('equal bytes are equal, absent is equal to absent only', () => {
   expect(sameBytes(Buffer.from('ab'), new Uint8Array([97, 98]))).toBe(true);
 });
 
-test('runs are joined as Node joins them', () => {
+test('concatenates arrays in the same way as Node', () => {
   fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 3000 }), { maxLength: 5 }), (runs) => {
       expect(Buffer.from(joined(runs)).equals(Buffer.concat(runs))).toBe(true);

@@ -1,18 +1,18 @@
 /**
- * Allocates short byte arrays as parts of a larger buffer: a typed array with its own buffer costs the engine ten times
- * as much.
+ * Allocates small byte arrays from a shared slab, because a typed array with its own buffer is ten times as expensive
+ * to create.
  */
 
 const SLAB_BYTES = 8 * 1024;
 /** Longer arrays get their own buffer. */
 const MOST_BYTES = SLAB_BYTES / 2;
-/** Up to this many bytes a loop is faster than a call of the engine. */
+/** Up to this many bytes, a loop is faster than a native call. */
 const SHORT_BYTES = 128;
 
 let slab = new ArrayBuffer(SLAB_BYTES);
 let used = 0;
 
-/** `length` zeros, to be filled. */
+/** Returns a zero-filled array of `length` bytes. */
 export function allocate(length: number): Uint8Array {
   if (length > MOST_BYTES) return new Uint8Array(length);
   if (used + length > SLAB_BYTES) {
@@ -24,7 +24,7 @@ export function allocate(length: number): Uint8Array {
   return new Uint8Array(slab, at, length);
 }
 
-/** A copy of `bytes[start … end)`, for data that is kept longer than the original buffer. */
+/** Copies `bytes[start … end)`, for data that outlives the original buffer. */
 export function keep(bytes: Uint8Array, start = 0, end = bytes.length): Uint8Array {
   const copy = allocate(end - start);
   if (copy.length > SHORT_BYTES) copy.set(bytes.subarray(start, end));
@@ -32,7 +32,7 @@ export function keep(bytes: Uint8Array, start = 0, end = bytes.length): Uint8Arr
   return copy;
 }
 
-/** Joins arrays into one. */
+/** Concatenates byte arrays. */
 export function joined(parts: readonly Uint8Array[]): Uint8Array {
   const whole = allocate(parts.reduce((sum, { length }) => sum + length, 0));
   let at = 0;
@@ -43,7 +43,7 @@ export function joined(parts: readonly Uint8Array[]): Uint8Array {
   return whole;
 }
 
-/** Equal bytes, or both absent. */
+/** Returns whether both arrays have the same contents, or both are null. */
 export function sameBytes(a: Uint8Array | null, b: Uint8Array | null): boolean {
   if (a === null || b === null) return a === b;
   if (a.length !== b.length) return false;

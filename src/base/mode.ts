@@ -1,29 +1,29 @@
 /**
- * A mode is a way to use a system, with what the system then promises: cheap reads that may be stale, say. One type for
- * our own protocols and for foreign systems; `--mode` takes its name.
+ * A way of using a system together with the guarantees that it then provides, such as cheap reads that may be stale.
+ * Built-in protocols and external systems share this type, and `--mode` selects a mode by name.
  */
 export interface Mode {
-  /** Kebab-case. */
+  /** The name of the mode, in kebab case. */
   readonly name: string;
   /**
-   * What every history of this mode must pass, by the names that `hermes check` has for it: `linearizable`,
-   * `causal`, `monotonic-reads`, … A list, since some promises do not follow from one another.
+   * The checks that every history in this mode must pass, named as in `hermes check`: `linearizable`, `causal`,
+   * `monotonic-reads` and so on. It is a list because some guarantees do not imply each other.
    */
   readonly promises: readonly string[];
-  /** One line for `--help` and tables. */
+  /** A one-line description for `--help` and tables. */
   readonly about: string;
   /**
-   * A sentence that says where `promises` go beyond what the vendor documents, if they do. It is printed with the
-   * verdict, so that documented behaviour is not reported as a bug.
+   * A sentence that says where `promises` exceeds the vendor's documented guarantees. It is printed with the verdict,
+   * so that documented behavior is not reported as a bug.
    */
   readonly caveat?: string;
-  /** Caveats that apply to one workload only, by the name of the workload. */
+  /** Caveats that apply to a single workload, keyed by workload name. */
   readonly workloadCaveats?: Readonly<Record<string, string>>;
 }
 
-/** The mode of most systems, and the default of ours. */
+/** The mode of most systems, and the default for the built-in store. */
 export const LINEARIZABLE: Mode = {
   name: 'linearizable',
   promises: ['linearizable'],
-  about: 'every operation takes effect at one moment between its call and its answer',
+  about: 'every operation takes effect atomically between its invocation and its response',
 };

@@ -10,12 +10,12 @@ test.each([
   ['chekc', 'check', 1],
   ['', 'abc', 3],
   ['kitten', 'sitting', 3],
-])('distance of %j and %j is %i, both ways', (a, b, distance) => {
+])('the distance between %j and %j is %i in both directions', (a, b, distance) => {
   expect(editDistance(a, b)).toBe(distance);
   expect(editDistance(b, a)).toBe(distance);
 });
 
-test('the nearest word wins, a beginning counts, and far words are not offered', () => {
+test('suggests the nearest word or a prefix match, but not distant words', () => {
   const known = ['check', 'cluster down', 'cluster up', 'fuzz', 'replica'];
   expect(nearest('chekc', known)).toBe('check');
   expect(nearest('rep', known)).toBe('replica');
@@ -24,7 +24,7 @@ test('the nearest word wins, a beginning counts, and far words are not offered',
   expect(nearest('x', known)).toBeUndefined();
 });
 
-test('a hint begins with what was likely meant', () => {
+test('starts a hint with the likely intended word', () => {
   expect(didYouMean('rmv', ['rmw', 'set'])).toBe('Did you mean rmw? ');
   expect(didYouMean('sed', ['seed'], (flag) => `--${flag}`)).toBe('Did you mean --seed? ');
   expect(didYouMean('benchmark', ['rmw', 'set'])).toBe('');

@@ -1,9 +1,8 @@
-/** "Did you mean": the known word that a mistyped one was most likely meant to be. */
+/** Finds the known word that the user most likely meant, for "Did you mean" hints. */
 
 /**
- * The known word nearest to `typed` by edit distance (insert, delete, replace, swap of neighbours),
- * or undefined when nothing is near: at most a third of the letters, at least one, may differ. A word that
- * begins with what was typed counts as near.
+ * Returns the known word with the smallest edit distance from `typed`, or undefined if none is close. Up to a third of
+ * the characters, and at least one, may differ. A word that starts with `typed` also counts as close.
  */
 export function nearest(typed: string, known: readonly string[]): string | undefined {
   const limit = Math.max(1, Math.floor(typed.length / 3));
@@ -17,8 +16,8 @@ export function nearest(typed: string, known: readonly string[]): string | undef
 }
 
 /**
- * The beginning of a hint: `Did you mean X? `, or nothing where no known word is near.
- * @param written the word as one would type it
+ * Returns the hint prefix `Did you mean X? `, or an empty string if no known word is close.
+ * @param format Formats a word as the user would type it.
  */
 export function didYouMean(
   typed: string | undefined,
@@ -29,7 +28,7 @@ export function didYouMean(
   return meant === undefined ? '' : `Did you mean ${written(meant)}? `;
 }
 
-/** Optimal string alignment distance: edits between two words, a swap of neighbours counting as one. */
+/** Returns the optimal string alignment distance, in which swapping two adjacent characters counts as one edit. */
 export function editDistance(a: string, b: string): number {
   let beforeLast: number[] = [];
   let last = Array.from({ length: b.length + 1 }, (_, j) => j);

@@ -4,7 +4,7 @@ import { outcomeOfError, outcomeOfSilence } from './outcomes.ts';
 const write = { f: 'write', key: 1, value: 2 } as const;
 const read = { f: 'read', key: 1, value: null } as const;
 
-test('a listed prefix is definite, any other is unknown', () => {
+test('treats a listed error prefix as a definite failure and any other as indeterminate', () => {
   for (const code of [
     'ERR',
     'WRONGTYPE',
@@ -21,7 +21,7 @@ test('a listed prefix is definite, any other is unknown', () => {
     expect(outcomeOfError(write, code, 'why').type).toBe('info');
 });
 
-test('a read has no effect: it fails where a write is unknown', () => {
+test('fails a read in cases where a write would be indeterminate', () => {
   expect(outcomeOfError(read, 'UNKNOWN', '')).toEqual({ type: 'fail', error: 'UNKNOWN' });
   expect(outcomeOfSilence(read, 'timeout').type).toBe('fail');
   expect(outcomeOfSilence(write, 'connection lost')).toEqual({

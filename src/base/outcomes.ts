@@ -1,7 +1,7 @@
-/** The only table that decides between `fail` (the operation definitely did not happen) and `info` (unknown). */
+/** The single place that decides whether an error is a definite failure (`fail`) or indeterminate (`info`). */
 import type { ErrorCode, Op, Outcome } from './operation.ts';
 
-/** Error prefixes of a replica after which the operation definitely did not happen. */
+/** The error prefixes which guarantee that the operation did not take effect. */
 export const DEFINITE: ReadonlySet<string> = new Set<ErrorCode>([
   'ERR',
   'WRONGTYPE',
@@ -11,11 +11,11 @@ export const DEFINITE: ReadonlySet<string> = new Set<ErrorCode>([
   'OVERLOAD',
   'ABORTED',
   'LOST',
-  // The deadline passed and no INV was issued.
+  // The deadline passed before any INV was sent.
   'EXPIRED',
 ]);
 
-/** Prefixes after which a client waits (50 ms doubling to 500 ms) before it invokes again. */
+/** The error prefixes after which a client backs off, starting at 50 ms and doubling up to 500 ms. */
 export const BACK_OFF: ReadonlySet<string> = new Set<ErrorCode>([
   'NOTSERVING',
   'NOTMEMBER',
@@ -23,28 +23,34 @@ export const BACK_OFF: ReadonlySet<string> = new Set<ErrorCode>([
   'LOST',
 ]);
 
-/** Outcome of an error reply: a prefix that is not listed is `info`; a read has no effect and fails. */
+/**
+ * Returns the outcome for an error reply. An unlisted prefix is indeterminate, except for a read, which has no effect
+ * and simply fails.
+ */
 export function outcomeOfError(op: Op, code: string, message: string): Outcome {
   const error = message === '' ? code : `${code} ${message}`;
   return DEFINITE.has(code) || op.f === 'read' ? { type: 'fail', error } : { type: 'info', error };
 }
 
-/** Outcome of a time-out or of a connection that was lost after the request was written. */
+/** Returns the outcome for a timeout, or for a connection that was lost after the request was sent. */
 export function outcomeOfSilence(op: Op, error: 'timeout' | 'connection lost'): Outcome {
   return op.f === 'read' ? { type: 'fail', error } : { type: 'info', error };
 }
 
-/** Outcome where the session was not connected when the operation was submitted. */
+/** The outcome of an operation that was submitted while the session was disconnected. */
 export const NOT_CONNECTED = {
   type: 'fail',
   error: 'not connected',
 } as const satisfies Outcome;
 
-/** How clients report that a compare-and-set found another value, or that another client holds a lock. */
+/** Matches the errors with which clients report a compare-and-set mismatch or a lock held by another client. */
 const CONDITION_FAILED = /mismatch|precondition.failed|key-does-not-exist|\bheld\b|not mine/i;
 const CONDITIONAL: ReadonlySet<string> = new Set(['cas', 'acquire', 'release']);
 
-/** Returns whether the outcome shows the state of the data. A mismatch and a refused lock do, unlike an error. */
+/**
+ * Returns whether the outcome reveals the state of the data. A mismatch or a denied lock does, whereas an error does
+ * not.
+ */
 export function isResponse(f: string, outcome: OutcomeFields): boolean {
   if (outcome.type !== 'fail') return outcome.type === 'ok';
   return (

@@ -4,7 +4,7 @@ import { pasteable, startedAs } from './pasteable.ts';
 afterEach(() => startedAs('hermes', []));
 const COMMANDS = ['fuzz', 'cluster up', 'cluster down', 'bugs'];
 
-test('commands in a text begin as the program was started', () => {
+test('rewrites commands to match how the program was invoked', () => {
   startedAs('npx hermes', COMMANDS);
   expect(pasteable('hermes bugs lists them; (hermes cluster up)\n$ hermes --help')).toBe(
     'npx hermes bugs lists them; (npx hermes cluster up)\n$ npx hermes --help',
@@ -19,12 +19,12 @@ test.each([
   'a fault in hermes',
   './bin/hermes fuzz',
   'node hermes/bin/run.js fuzz',
-])('%s stays as it is', (text) => {
+])('leaves %s unchanged', (text) => {
   startedAs('npx hermes', COMMANDS);
   expect(pasteable(text)).toBe(text);
 });
 
-test('started as hermes, nothing changes', () => {
+test('changes nothing when invoked as hermes', () => {
   startedAs('hermes', COMMANDS);
   expect(pasteable('hermes fuzz')).toBe('hermes fuzz');
 });

@@ -1,12 +1,15 @@
 /**
- * Commands in texts begin as the user started the program: `npx hermes fuzz` if `hermes` alone is no command of the
- * shell. Texts say `hermes fuzz`, and are passed through `pasteable` before they are shown.
+ * Rewrites the commands in messages to match how the user invoked the program, such as `npx hermes fuzz` if `hermes` is
+ * not on the PATH. Messages are written with plain `hermes` and passed through `rewriteCommands` before they are shown.
  */
 let program = 'hermes';
-/** Finds `hermes` before one of its commands; undefined: nothing has to be replaced. */
+/** Matches `hermes` when followed by one of its commands. It is undefined if nothing needs to be replaced. */
 let named: RegExp | undefined;
 
-/** Called once, at the start: how the user started the program, and its commands (`cluster up`). */
+/**
+ * Records how the user invoked the program, and the list of its commands (such as `cluster up`). Called once at
+ * startup.
+ */
 export function startedAs(typed: string, commands: readonly string[]): void {
   const first = [...new Set(commands.map((command) => command.split(' ')[0] as string))];
   program = typed;
@@ -16,10 +19,10 @@ export function startedAs(typed: string, commands: readonly string[]): void {
       : new RegExp(`${NOT_INSIDE}hermes(?= (?:--help|${first.join('|')})(?![\\w-])(?! ·))`, 'g');
 }
 
-/** Excludes parts of paths and of longer words, and commands that already have a prefix. */
+/** Excludes matches inside paths or longer words, and commands that already have a prefix. */
 const NOT_INSIDE = String.raw`(?<![\w./-])(?<!\b(?:npx|exec|yarn|bunx) )`;
 
-/** The text, with its commands as they can be pasted. */
+/** Rewrites the commands in `text` so that the user can paste them into a shell. */
 export function pasteable(text: string): string {
   return named === undefined ? text : text.replaceAll(named, () => program);
 }

@@ -1,10 +1,10 @@
-/** What a stranger's file holds must not steer a terminal. */
+/** Matches control characters. An untrusted file must not be able to send escape sequences to the terminal. */
 
 const CONTROL = /[^\P{Cc}\n\t]/gu;
-/** The same, but for the escape with which a colour begins. */
+/** Matches control characters other than the escape that starts a color code. */
 const BUT_COLOURS = /[^\P{Cc}\n\t](?!\[[\d;]*m)/gu;
 
-/** The text with � for each control character, but for ends of lines and tabs; `colours` stay, too. */
+/** Replaces control characters other than newline and tab with U+FFFD. Color codes are kept if `keepColors` is set. */
 export function printable(text: string, colours = false): string {
   return text.replaceAll(colours ? BUT_COLOURS : CONTROL, '\uFFFD');
 }

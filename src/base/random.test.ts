@@ -3,12 +3,12 @@ import { random, resumeRandom } from './random.ts';
 
 const draw = (n: number, from = random(7)) => Array.from({ length: n }, () => from.next());
 
-test('the same seed gives the same numbers, another seed others', () => {
+test('produces the same sequence for the same seed and a different one otherwise', () => {
   expect(draw(5)).toEqual(draw(5));
   expect(draw(5)).not.toEqual(draw(5, random(8)));
 });
 
-test('numbers of a seed never change: recorded runs depend on them', () => {
+test('keeps the sequence for a seed stable, because recorded runs depend on it', () => {
   expect(draw(4)).toMatchInlineSnapshot(`
     [
       3343073170,
@@ -19,7 +19,7 @@ test('numbers of a seed never change: recorded runs depend on them', () => {
   `);
 });
 
-test('a split depends on seed and label alone, not on draws before it', () => {
+test('derives a split generator from the seed and label only', () => {
   const used = random(7);
   draw(100, used);
   expect(draw(3, used.split('network'))).toEqual(draw(3, random(7).split('network')));
@@ -29,13 +29,13 @@ test('a split depends on seed and label alone, not on draws before it', () => {
   );
 });
 
-test('a generator goes on where its state was taken', () => {
+test('resumes from a saved state', () => {
   const one = random('seed');
   draw(10, one);
   expect(draw(5, resumeRandom(one.state()))).toEqual(draw(5, one));
 });
 
-test('bounds hold and every value comes up about equally often', () => {
+test('respects bounds and is roughly uniform', () => {
   const r = random(1);
   const counts = [0, 0, 0, 0, 0, 0, 0];
   for (let i = 0; i < 70_000; i++) counts[r.below(7)]!++;
@@ -48,7 +48,7 @@ test('bounds hold and every value comes up about equally often', () => {
   expect(r.below(2 ** 32)).toBeLessThan(2 ** 32);
 });
 
-test('a shuffle keeps its items, a pick is one of them, a chance is near its ratio', () => {
+test('shuffles, picks and samples probabilities correctly', () => {
   const r = random(2);
   const items = [1, 2, 3, 4, 5];
   expect(r.shuffle(items).toSorted((a, b) => a - b)).toEqual(items);

@@ -1,34 +1,34 @@
 /**
- * The only source of randomness: the generator sfc32, with a seed, split by labels.
+ * A seeded sfc32 generator that can be split by label. It is the only source of randomness in hermes.
  *
- * A generator that is split off depends only on the seed and the label, not on how many numbers were drawn before. So
- * one more draw in one place changes nothing elsewhere.
+ * A split generator depends only on the seed and the label, not on how many numbers were drawn before, so an extra draw
+ * in one place does not affect any other.
  */
 export interface Random {
-  /** Next 32 bits, as an unsigned integer. */
+  /** Returns the next 32 bits as an unsigned integer. */
   next(): number;
-  /** Whole number, `0 ≤ x < bound`. `bound` from 1 to 2^32. Free of bias. */
+  /** Returns an unbiased integer with `0 ≤ x < bound`, where `bound` is between 1 and 2^32. */
   below(bound: number): number;
-  /** Whole number, `low ≤ x ≤ high`. */
+  /** Returns an integer with `low ≤ x ≤ high`. */
   between(low: number, high: number): number;
-  /** True in `numerator` of `denominator` cases. */
+  /** Returns true with probability `numerator / denominator`. */
   chance(numerator: number, denominator: number): boolean;
-  /** One of a non-empty list. */
+  /** Returns a random element of a non-empty list. */
   pick<T>(items: readonly T[]): T;
-  /** A shuffled copy. */
+  /** Returns a shuffled copy of the list. */
   shuffle<T>(items: readonly T[]): T[];
-  /** A separate generator for what the label names. */
+  /** Returns an independent generator for the given label. */
   split(label: string): Random;
-  /** The four words of state, for machines that save themselves. */
+  /** Returns the four words of state, for state machines that take snapshots. */
   state(): readonly [number, number, number, number];
 }
 
-/** Generator from a seed: any integer up to 2^53, or a string. */
+/** Creates a generator from a seed, which is a string or an integer up to 2^53. */
 export function random(seed: number | string): Random {
   return fromWords(words(String(seed)));
 }
 
-/** A generator that continues from a state taken by `state()`. */
+/** Creates a generator that resumes from a state returned by `state()`. */
 export function resumeRandom(state: readonly [number, number, number, number]): Random {
   return new Sfc32([...state], words(state.join()));
 }
@@ -41,7 +41,7 @@ function fromWords(seed: Words): Random {
 
 type Words = [number, number, number, number];
 
-/** 128 bits of a string (four FNV-1a passes with different bases, finished by a mixer). */
+/** Hashes a string to 128 bits, using four FNV-1a passes with different offset bases and a final mixer. */
 function words(text: string): Words {
   return [0x811c9dc5, 0x01000193, 0x9e3779b9, 0x85ebca6b].map((basis) => {
     let hash = basis;

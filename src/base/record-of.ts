@@ -1,4 +1,4 @@
-/** An object with a value for each of these names. */
+/** Builds an object with one property for each name. */
 export function recordOf<N extends string, T>(
   names: readonly N[],
   value: (name: N) => T,

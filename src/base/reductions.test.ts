@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { reductions } from './reductions.ts';
 
-/** What is left of `all` when a list fails as long as it holds these; and how many were tried. */
+/** Reduces `all`, where a list fails as long as it contains `needed`. Returns the result and the number of attempts. */
 function reduced(all: readonly number[], needed: readonly number[]): [readonly number[], number] {
   let best = all;
   let tries = 0;
@@ -20,15 +20,15 @@ function reduced(all: readonly number[], needed: readonly number[]): [readonly n
 const numbers = (count: number): number[] => Array.from({ length: count }, (_, i) => i);
 
 test.each([[[]], [[0]], [[999]], [[3, 4]], [[0, 500, 999]], [[7, 8, 9, 10, 400, 401, 950]]])(
-  'of a thousand, exactly what is needed is left: %j',
+  'reduces 1,000 items to exactly the necessary ones: %j',
   (needed) => {
     const [left, tries] = reduced(numbers(1000), needed);
     expect(left).toEqual(needed);
-    // Binary search for each, and one look at every one that is left.
+    // Allow a binary search for each necessary item and one more attempt for each that remains.
     expect(tries).toBeLessThan(40 + 60 * needed.length);
   },
 );
 
-test('nothing to leave out is no candidate', () => {
+test('never proposes an empty removal', () => {
   expect(reduced([], [])).toEqual([[], 0]);
 });

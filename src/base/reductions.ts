@@ -1,12 +1,12 @@
 /**
- * Delta debugging (Zeller and Hildebrandt's ddmin, without complements): what can be left out of a failing list so that
- * it still fails? This generator only decides what to try next. The caller runs the candidates, in this thread or
- * elsewhere, once or several times.
+ * Delta debugging (Zeller and Hildebrandt's ddmin, without complements), which finds the items that can be removed from
+ * a failing list while it still fails. This generator only chooses what to try next, and the caller decides where and
+ * how often to run each candidate.
  */
 
 /**
- * Yields parts of the list to leave out: first halves, at last single units, from the end to the beginning, until no
- * single one can be left out. The caller answers whether the part is gone now; after each yes `units` is called again.
+ * Yields chunks to remove, from halves down to single units and from the end to the start, until no single unit can be
+ * removed. The caller passes back whether it removed the chunk, in which case `units` is called again.
  */
 export function* reductions<T>(
   units: () => readonly T[],

@@ -18,7 +18,7 @@ test.each([
     'postgres://db:5432/shop?user=a&password=xyz&ssl=1',
     'postgres://db:5432/shop?user=a&password=***&ssl=1',
   ],
-])('the address %s is shown as %s', (address, shown) => {
+])('masks the address %s as %s', (address, shown) => {
   expect(redactAddresses(address)).toBe(shown);
 });
 
@@ -28,7 +28,7 @@ test.each([
   ['-Dssl.keyStore.password=abc', '-Dssl.keyStore.password=***'],
   ['--peer=http://u:abc@host', '--peer=http://u:***@host'],
   ['--skip-password --initial-cluster-token=t', '--skip-password --initial-cluster-token=t'],
-])('the arguments %s are shown as %s', (args, shown) => {
+])('masks the arguments %s as %s', (args, shown) => {
   expect(redactArguments(args.split(' ')).join(' ')).toBe(shown);
 });
 
@@ -39,17 +39,17 @@ test.each([
   ],
   ['{"url":"http://n1:2379","by":"me@example"}', '{"url":"http://n1:2379","by":"me@example"}'],
   ['http://n1:2379/users/me@example', 'http://n1:2379/users/me@example'],
-])('the text %s is shown as %s', (text, shown) => {
+])('masks the text %s as %s', (text, shown) => {
   expect(redact(text)).toBe(shown);
 });
 
-test('the flags of a config file are shown without secrets', () => {
+test('masks secrets in the flags of a config file', () => {
   const flags =
     '--keep --address=u:abc@h:1 --arg=--requirepass --arg=abc --arg=--password=abc --ops=5';
   expect(redactFlags(flags.split(' ')).join(' ')).toBe(flags.replaceAll('abc', '***'));
 });
 
-test('a secret that was seen once is masked in free text, also after percent-decoding', () => {
+test('masks a known secret in free text, including its percent-decoded form', () => {
   redactAddresses('postgres://app:top%20secret@db:1');
   rememberSecrets({ PGPASSWORD: 'from-env', HOME: '/home/me', USE_AUTH: 'true' });
   expect(redact('top secret, from-env, /home/me, true')).toBe('***, ***, /home/me, true');

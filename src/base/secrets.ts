@@ -3,7 +3,7 @@
  * recognized by its position. A secret in free text, such as a log line, is recognized by its value.
  */
 
-/** Replaces a secret. */
+/** The placeholder that replaces a secret. */
 export const MASK = '***';
 
 /** Shorter values occur in ordinary text too often to be masked by value. */

@@ -1,4 +1,4 @@
-/** A word for a command line that can be pasted: quoted if it has special characters. */
+/** Quotes a word for the shell if it contains special characters. */
 export function shellWord(word: string): string {
   return /^[\w./:=,@+-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
 }

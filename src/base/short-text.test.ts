@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { textOf } from './short-text.ts';
 
-test('reads any bytes as Node does, whatever was read before', () => {
+test('decodes any bytes like Node, regardless of the cache contents', () => {
   const run = fc.oneof(fc.uint8Array({ maxLength: 40 }), fc.uint8Array({ maxLength: 2 }));
   fc.assert(
     fc.property(fc.array(run), (runs) => {

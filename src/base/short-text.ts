@@ -1,19 +1,19 @@
 /**
- * Short byte sequences as latin-1 strings. The same keys are read again and again, and that of an update in each of its
- * messages, so recent strings are cached instead of created anew.
+ * Decodes short byte sequences as Latin-1 strings through a cache, because the same keys are decoded repeatedly,
+ * including once for every message of an update.
  */
 
 import { latin1Text } from './encodings.ts';
 
 /** Longer strings are not cached. */
 const SHORT_BYTES = 32;
-/** Size of the cache, which is indexed by hash. A power of two. */
+/** The size of the cache, which is indexed by hash. It must be a power of two. */
 const PLACES = 4096;
 
 const lately = Array<string>(PLACES).fill('');
 const hashes = new Int32Array(PLACES);
 
-/** The string of `bytes[start … end)`, a character for each byte. */
+/** Decodes `bytes[start … end)` with one character per byte. */
 export function textOf(bytes: Uint8Array, start: number, end: number): string {
   if (end - start > SHORT_BYTES) return latin1Text(bytes, start, end);
   let hash = end - start;

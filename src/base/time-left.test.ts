@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { leftText, msLeft } from './time-left.ts';
 
-test('the rest takes as long as what is done, in proportion', () => {
+test('extrapolates the remaining time from the progress so far', () => {
   expect(msLeft(250, 1000, 10_000)).toBe(30_000);
   expect(msLeft(1000, 1000, 10_000)).toBe(0);
   expect(msLeft(1200, 1000, 10_000)).toBe(0);

@@ -1,15 +1,18 @@
-/** Estimates how long counted work will still take at its present speed. */
+/** Estimates the remaining time of a task from its progress so far. */
 
-/** Before this time an estimate would mean nothing. */
+/** An estimate is meaningless before this much time has elapsed. */
 const TELLING_MS = 1000;
 
-/** Milliseconds for the rest of `of`; undefined: it cannot be told yet. */
+/** Returns the estimated milliseconds remaining, or undefined if it is too early to tell. */
 export function msLeft(done: number, of: number, tookMs: number): number | undefined {
   if (done <= 0 || tookMs < TELLING_MS) return undefined;
   return (Math.max(0, of - done) * tookMs) / done;
 }
 
-/** `about 40 s left`, rounded as the estimate deserves. Undefined: there is none to show. */
+/**
+ * Formats an estimate such as `about 40 s left`, rounded to match its precision. Returns undefined if there is none to
+ * show.
+ */
 export function leftText(ms: number | undefined): string | undefined {
   if (ms === undefined || ms < TELLING_MS) return undefined;
   const seconds = ms / 1000;

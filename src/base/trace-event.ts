@@ -1,114 +1,119 @@
 /**
- * The events of a trace: the same for simulated, explored and real replicas.
+ * The events of a trace, which are the same for simulated, explored and real replicas.
  *
- * A trace is a list of events, ordered by time; in a file (`trace.jsonl`) there is a JSON object on each line. Diagrams
- * are drawn from these events alone. Between them are the recorded inputs and outputs of the machines, so that fresh
- * machines can repeat the steps (`hermes replay --trace`).
+ * A trace is a time-ordered list of events, stored in `trace.jsonl` with one JSON object per line. Diagrams are drawn
+ * from these events alone. The trace also records the inputs and outputs of the state machines, so that `hermes replay
+ * --trace` can repeat their steps.
  */
 import type { NodeId, NodeName } from './operation.ts';
 
-/** When and where. */
+/** The time and node of an event. */
 interface Where {
   /**
-   * True time in µs since the run began, real or virtual. An explored path has no times; there it is the number of the
-   * step. Never decreases within a trace.
+   * The real or virtual time in microseconds since the start of the run, or the step number for an explored path. It
+   * never decreases within a trace.
    */
   readonly at: number;
-  /** The replica that it happened at. For a message that was lost: who had sent it. */
+  /** The replica at which the event occurred, or the sender for a lost message. */
   readonly node: NodeName;
 }
 
-/** A message in printed form: `INV`, `k3`, `2.0`, `="a" rmw`. */
+/** A message in display form, with parts such as `INV`, `k3`, `2.0` and `="a" rmw`. */
 export interface TraceMessage {
-  /** Name of its kind, as the codec has it. */
+  /** The message kind, as named by the codec. */
   readonly kind: string;
-  /** Which key it is about; absent: none in particular. */
+  /** The key that the message concerns, if any. */
   readonly key?: string;
-  /** The timestamp that it carries, printed. */
+  /** The formatted timestamp that the message carries. */
   readonly ts?: string;
-  /** The rest of the message, as the protocol prints it; absent: nothing. */
+  /** The rest of the message, as formatted by the protocol. */
   readonly text?: string;
 }
 
 /**
- * Messages. A send and its receive or drop have the same `id`, which is unique for the send. A message that was
- * repeated has several receives; one that is under way at the end has none.
+ * A message event. A send shares its unique `id` with the matching receive or drop. A duplicated message has several
+ * receives, and one that is still in flight at the end has none.
  */
 export type MessageEvent = Where &
   TraceMessage & { readonly id: string } & (
     | { readonly type: 'send'; readonly to: NodeName }
     | { readonly type: 'receive'; readonly from: NodeName }
-    /** Lost on its way to that node. */
+    /** The message was lost on its way to `to`. */
     | { readonly type: 'drop'; readonly to: NodeName }
   );
 
-/** Requests of clients to a node, and replies. Both have the same `op`, which is unique at the node. */
+/** A client request or its reply. Both have the same `op`, which is unique per node. */
 export type ClientEvent = Where & {
   readonly op: number;
-  /** `c0`, `c1`, …; absent: the node's own record of a request, which knows no names of clients. */
+  /**
+   * The client's name, such as `c0`. It is absent in a node's own record of a request, because nodes do not know client
+   * names.
+   */
   readonly client?: string;
   readonly key?: string;
-  /** `write 7`, `read`; for a reply its content: `7`, `timeout`. */
+  /** The request, such as `write 7`, or the content of the reply, such as `7` or `timeout`. */
   readonly text: string;
 } & (
     | { readonly type: 'request' }
     | { readonly type: 'reply'; readonly outcome: 'ok' | 'fail' | 'info' }
   );
 
-/** The state of a key at a node changed in a step. */
+/** A change in the state of a key at a node. */
 export interface StateEvent extends Where {
   readonly type: 'state';
   readonly key: string;
-  /** State in the protocol's own letters; absent: the first time that it is seen. */
+  /** The previous state in the protocol's own notation. It is absent the first time that the key is seen. */
   readonly from?: string;
   readonly to: string;
   readonly ts: string;
-  /** The value there, in print; absent: the key has none. */
+  /** The formatted value, if the key has one. */
   readonly value?: string;
 }
 
-/** Other events at a node. */
+/** Any other event at a node. */
 export type NodeEvent = Where &
   (
     | {
         readonly type: 'view';
         readonly epoch: number;
-        /** Who is in it, this node or not. */
+        /** The members of the view, which may not include this node. */
         readonly members: readonly NodeName[];
-        /** The view in the protocol's own print. */
+        /** The view as formatted by the protocol. */
         readonly text: string;
       }
-    /** From now on the node may serve, or may not any more. */
+    /** The node acquired or lost its lease, and with it the right to serve requests. */
     | { readonly type: 'lease'; readonly held: boolean }
-    /** The node has a new role: `leader of term 3`, `follower of n2`. */
+    /** The node took on a new role, such as `leader of term 3` or `follower of n2`. */
     | { readonly type: 'role'; readonly text: string }
-    /** The node's log has changed; the text is the protocol's print of it. */
+    /** The node's log changed. `text` is the log as formatted by the protocol. */
     | { readonly type: 'log'; readonly text: string }
-    /** A timer of the machine went off. */
+    /** A timer of the state machine fired. */
     | { readonly type: 'timer'; readonly timer: string }
     | { readonly type: 'crash' }
     | { readonly type: 'restart'; readonly incarnation?: number }
-    /** `begins`: false when it is undone. `links` are one-way, from and to. */
+    /** A fault was injected, or healed if `begins` is false. Each of the `links` is a directed pair of nodes. */
     | {
         readonly type: 'fault';
         readonly kind: string;
         readonly begins: boolean;
         readonly links?: readonly (readonly [NodeName, NodeName])[];
       }
-    /** A remark for the reader: what is wrong with a read, say. */
+    /** A note for the reader, such as what is wrong with a read. */
     | { readonly type: 'note'; readonly key?: string; readonly text: string }
   );
 
-/** How a life of a machine began, so that its steps can be repeated. Bytes are base64. */
+/**
+ * The start of an incarnation of a state machine, with everything needed to replay its steps. Bytes are base64-encoded.
+ */
 export interface BootRecord extends Where {
   readonly type: 'boot';
   readonly protocol: string;
   /** The revision of the protocol. Traces from before revision 1 do not have this field. */
   readonly revision?: number;
   readonly incarnation: number;
-  /** Local time, µs. */
+  /** The local time in microseconds. */
   readonly nowUs: number;
-  /** Position of the last record in its log. */
+  /** The position of the last record in the machine's log. */
   readonly lsn: number;
   readonly config: {
     readonly self: NodeId;
@@ -120,22 +125,22 @@ export interface BootRecord extends Where {
     readonly bugs: readonly string[];
     readonly seed?: number;
   };
-  /** The machine was removed from the view and reborn in the same process. */
+  /** Whether the machine was removed from the view and reincarnated in the same process. */
   readonly reborn?: true;
-  /** Its log, as the machine was given it. */
+  /** The log that the machine started with. */
   readonly records?: readonly string[];
-  /** Instead of the log: its state, if the trace was switched on in mid-life. */
+  /** A snapshot that replaces the log if tracing was enabled while the machine was already running. */
   readonly state?: string;
 }
 
-/** An input of the machine, followed by all its effects. Base64. */
+/** An input to the state machine, or one of the outputs that follow it. Bytes are base64-encoded. */
 export type StepRecord = Where &
   (
     | { readonly type: 'input'; readonly nowUs: number; readonly bytes: string }
     | { readonly type: 'output'; readonly bytes: string }
   );
 
-/** The events that are shown to people. */
+/** The events that are shown to users. */
 export type ShownEvent = MessageEvent | ClientEvent | StateEvent | NodeEvent;
 
 export type TraceEvent = ShownEvent | BootRecord | StepRecord;

@@ -1,6 +1,6 @@
 /**
- * Something the user can mend (a flag, an input file, a port, rights, Docker): exit code 254.
- * One sentence on what is wrong, one on what to do; never a stack trace.
+ * An error that the user can fix, such as a bad flag, an unreadable file, a busy port or missing privileges. It is
+ * reported with exit code 254 as one sentence on the problem and one on the fix, never with a stack trace.
  */
 export class UserError extends Error {
   readonly hint: string | undefined;

@@ -1,7 +1,7 @@
-/** A word with the spaces before it; a number and its unit count as one word. */
+/** Matches a word with its leading spaces. A number and its unit count as one word. */
 export const WORD = / *[^ ]+(?:(?<=\d) (?:[nµm]?s|min|h|%|[kMG]?B)(?!\w))?/g;
 
-/** Wraps text to lines of at most `columns`; a longer word has its own line. */
+/** Wraps text into lines of at most `columns` characters. A longer word gets a line of its own. */
 export function wrap(text: string, columns: number): string[] {
   const lines: string[] = [];
   let line = '';

@@ -1,4 +1,4 @@
-/** Text as XML carries it, in elements and attributes alike. */
+/** Escapes text for use in XML elements and attributes. */
 
 const NAMED: Readonly<Record<string, string>> = {
   '&': '&amp;',
@@ -8,9 +8,9 @@ const NAMED: Readonly<Record<string, string>> = {
   "'": '&apos;',
 };
 
-/** Control characters, which XML cannot carry, become spaces. */
+/** Escapes text for XML. Control characters, which XML cannot represent, become spaces. */
 export function xmlText(text: string): string {
-  // eslint-disable-next-line no-control-regex -- exactly these are meant
+  // eslint-disable-next-line no-control-regex -- matching control characters is intended
   const plain = text.replaceAll(/[\u0000-\u0008\u000b-\u001f]/g, ' ');
   return plain.replaceAll(/[&<>"']/g, (c) => NAMED[c] ?? c);
 }

@@ -1,46 +1,49 @@
 /**
- * A history as operations: each invocation with its completion, split by key.
+ * Represents a history as operations, by pairing each invocation with its completion and grouping by key.
  *
- * Linearizability is local (Herlihy and Wing 1990): a history is linearizable if and only if the history of each key
- * is. Ranks number the events of one key; they replace times, so that no two events tie.
+ * Linearizability is local (Herlihy and Wing 1990), so a history is linearizable if and only if the history of each key
+ * is. The events of a key are numbered by rank, which replaces time and rules out ties.
  */
 import type { Op, Outcome, Value } from '../base/operation.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { contradicts } from '../history/written.ts';
 
-/** Rank of the return of an operation that never returned: it may take effect at any later time, or never. */
+/** The return rank of an operation that never returned. It may take effect at any later time, or never. */
 export const NEVER = 0x7fff_ffff;
 
-/** One operation. `call` and `ret` are ranks among the events of its key, from 0. */
+/** One operation. `call` and `ret` are zero-based ranks among the events of its key. */
 export interface Call {
   readonly invoke: HistoryEvent;
-  /** The `ok`, `fail` or `info` event; undefined: the operation is still open when the history ends. */
+  /** The `ok`, `fail` or `info` event, or undefined if the operation is still open at the end of the history. */
   readonly end: HistoryEvent | undefined;
   readonly call: number;
-  /** `NEVER` unless the end is `ok` or `fail`. */
+  /** The return rank, which is `NEVER` unless the completion is `ok` or `fail`. */
   readonly ret: number;
 }
 
-/** Undefined for histories without keys. */
+/** A key, or undefined in a history without keys. */
 export type KeyName = number | string | undefined;
 
-/** The operations of one key, in the order of their invocations. */
+/** The operations on one key, in invocation order. */
 export interface KeyCalls {
   readonly key: KeyName;
   readonly calls: readonly Call[];
 }
 
-/** The events do not form a history. The reader refuses such files; a history made by hand may still be one. */
+/**
+ * Thrown if the events do not form a valid history. The reader rejects such files, but a history built in code may
+ * still be malformed.
+ */
 export class MalformedHistory extends Error {
   override name = 'MalformedHistory';
 }
 
-/** Pairs invocations with completions. Throws `MalformedHistory`. */
+/** Pairs invocations with completions and groups them by key. Throws `MalformedHistory` if they do not match. */
 export function callsByKey(events: readonly HistoryEvent[]): KeyCalls[] {
   return pairCalls(events, (event) => event.key);
 }
 
-/** As `callsByKey`, for any split of the history into independent parts. */
+/** Like `callsByKey`, but for any partition of the history into independent parts. */
 export function pairCalls(
   events: readonly HistoryEvent[],
   part: (invoke: HistoryEvent) => KeyName,
@@ -49,7 +52,7 @@ export function pairCalls(
   const open = new Map<number | string, { of: { events: number }; call: RecordedCall }>();
   for (const event of events) {
     if (event.type === 'invoke') {
-      if (open.has(event.process)) throw malformed(event, 'has an operation open already');
+      if (open.has(event.process)) throw malformed(event, 'already has an open operation');
       const key = part(event);
       let of = keys.get(key);
       if (of === undefined) keys.set(key, (of = { calls: [], events: 0 }));
@@ -58,11 +61,14 @@ export function pairCalls(
       open.set(event.process, { of, call });
     } else {
       const found = open.get(event.process);
-      if (found === undefined) throw malformed(event, 'has no operation open');
+      if (found === undefined) throw malformed(event, 'has no open operation');
       open.delete(event.process);
       const { f, value } = found.call.invoke;
       if (event.type === 'ok' && contradicts(f, value, event.value))
-        throw malformed(event, `asked for ${JSON.stringify(value)} and is told of another value`);
+        throw malformed(
+          event,
+          `invoked ${JSON.stringify(value)} but completed with a different value`,
+        );
       found.call.end = event;
       if (event.type !== 'info') found.call.ret = found.of.events++;
     }
@@ -70,7 +76,7 @@ export function pairCalls(
   return [...keys].map(([key, { calls }]) => ({ key, calls }));
 }
 
-/** A call that is being recorded. */
+/** A mutable call that is still being recorded. */
 export type RecordedCall = { -readonly [K in keyof Call]: Call[K] };
 
 export function malformed(event: HistoryEvent, why: string): MalformedHistory {
@@ -79,7 +85,7 @@ export function malformed(event: HistoryEvent, why: string): MalformedHistory {
   );
 }
 
-/** Calls by key, in the order in which keys are first met. A history without keys counts as one key. */
+/** Groups calls by key, in order of first appearance. A history without keys counts as one key. */
 export function byKey(calls: readonly Call[]): Map<KeyName, Call[]> {
   return Map.groupBy(calls, ({ invoke }) => invoke.key);
 }
@@ -88,42 +94,42 @@ export function isOk({ end }: Call): boolean {
   return end?.type === 'ok';
 }
 
-/** Did the call surely not happen? */
+/** Returns whether the operation definitely did not take effect. */
 export function isFailed({ end }: Call): boolean {
   return end?.type === 'fail';
 }
 
-/** What stands for a value in maps and sets. */
+/** A representation of a value that can be used in maps and sets. */
 export type Id = number | string;
 
-/** Equal for equal values. Numbers stay numbers, which is fast. */
+/** Returns an ID that is equal for equal values. Numbers represent themselves, for speed. */
 export function idOf(value: Value | undefined): Id {
   return Number.isFinite(value) ? (value as number) : `${JSON.stringify(value)}`;
 }
 
-/** An operation for use in a sentence, such as `append 4 (event 12)`. */
+/** Describes an operation for use in a sentence, such as `append 4 (event 12)`. */
 export function said({ invoke }: Call): string {
   const value = invoke.value === null ? '' : ` ${JSON.stringify(invoke.value)}`;
   return `${invoke.f}${value} (event ${invoke.index})`;
 }
 
-/** Does the operation put an element into a queue or a stack? */
+/** Returns whether the operation inserts an element into a queue or stack. */
 export function isPut({ invoke: { f } }: Call): boolean {
   return f === 'enqueue' || f === 'push';
 }
 
-/** Does the operation take an element out of a queue or a stack? */
+/** Returns whether the operation removes an element from a queue or stack. */
 export function isTake({ invoke: { f } }: Call): boolean {
   return f === 'dequeue' || f === 'pop';
 }
 
-/** The operation as it was invoked. */
+/** Returns the operation as it was invoked. */
 export function opOf(call: Call): Op {
   const { f, key, value } = call.invoke;
   return { f, key: key as number, value };
 }
 
-/** The outcome of an operation; that of an operation still open is unknown. */
+/** Returns the outcome of an operation, which is indeterminate if it is still open. */
 export function outcomeOf(call: Call): Outcome {
   const { end } = call;
   switch (end?.type) {
@@ -140,17 +146,20 @@ export function outcomeOf(call: Call): Outcome {
   }
 }
 
-/** Did it surely take effect or see something? True for `ok`, and for a failure that tells which value it found. */
+/**
+ * Returns whether the operation definitely took effect or observed a value. This holds for `ok` and for a failure that
+ * reports the value it found.
+ */
 export function isCertain(call: Call): boolean {
   return call.end?.type === 'ok' || (call.end?.type === 'fail' && call.end.observed !== undefined);
 }
 
-/** May the operation have taken effect although its outcome is unknown? */
+/** Returns whether the operation is indeterminate, meaning that it may or may not have taken effect. */
 export function isUnknown(call: Call): boolean {
   return call.end === undefined || call.end.type === 'info';
 }
 
-/** The same operation with unknown outcome: this makes the history weaker. */
+/** Returns an indeterminate copy of the operation, which weakens the history. */
 export function asUnknown(call: Call): Call {
   return { ...call, end: undefined, ret: NEVER };
 }

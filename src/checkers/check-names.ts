@@ -1,19 +1,19 @@
-/** The names of the checks, and which of them the header of a history asks for. */
+/** Defines the checker names and determines which checkers a history's header requests. */
 import type { HistoryHeader } from '../history/event.ts';
 import { PROPERTIES } from './properties/properties.ts';
 
-/** The checks that are made by default; each applies only where the history has something for it. */
+/** The default checkers. Each runs only if the history contains data that it applies to. */
 export const USUAL_CHECKS: readonly string[] = ['linearizable', 'elle', 'divergent'];
 
-/** Names that `--checker` takes. */
+/** The names that `--checker` accepts. */
 export const CHECKER_NAMES: readonly string[] = [
   ...USUAL_CHECKS,
   ...PROPERTIES.map(({ name }) => name),
 ];
 
 /**
- * The checks that the header asks for, where a property is among them; the comparison of replicas is always added.
- * Undefined: the header names no property, so the usual checks are made.
+ * Returns the checkers that the header requests, plus the replica divergence check. Returns undefined if the header
+ * names no property checker, in which case the defaults apply.
  */
 export function checksOf({ checks }: HistoryHeader): readonly string[] | undefined {
   if (!Array.isArray(checks)) return undefined;

@@ -1,4 +1,4 @@
-/** The fast way says what the ordinary one says, on random histories and on files that are not what they should be. */
+/** The columnar check must agree with the general one, on both random histories and malformed files. */
 import { describe, expect, test } from 'vitest';
 import { cases } from '../base/cases.case.ts';
 import { random } from '../base/random.ts';
@@ -15,7 +15,7 @@ import { understood } from './reading.ts';
 
 const FAMILIES = [registerFamily(0), registerFamily(3), registerFamily(2, 7)];
 
-/** Three keys, one after the other in time, as JSON lines. */
+/** Generates JSON Lines for three keys that are used sequentially. */
 function textOf(seed: string, initial: unknown, family = registerFamily(0)): string {
   const r = random(seed);
   const events: HistoryEvent[] = [];
@@ -42,40 +42,43 @@ function plain(columns: Columns): unknown {
   };
 }
 
-describe.each([{}, { nilRead: 'any', failedCas: 'observed' } as const])('reading %j', (reading) => {
-  test.each(FAMILIES)('columns and verdicts of a $name', (family) => {
-    const seen = { columns: 0, valid: 0, passed: 0 };
-    const count = cases(240);
-    for (let i = 0; i < count; i++) {
-      const text = textOf(`packed/${family.name}/${i}`, family.initial, family);
-      const { history } = parseHistory(text);
-      const packed = packText(text);
-      if (packed === undefined) throw new Error(`seed ${i} is not packed`);
-      const keys = packedColumns(packed, family.initial, reading);
-      const calls = callsByKey(history.events).map((k) => understood(k.calls, reading).calls);
-      const columns = calls.map((each) => registerColumns(each, family.initial));
-      expect(keys === undefined).toBe(columns.some(isUnfit));
-      if (keys === undefined) continue;
-      seen.columns++;
-      expect(keys.map((k) => plain(k.columns))).toEqual(columns.map((c) => plain(c as Columns)));
-      const fast = checkPacked(packed, reading);
-      const slow = checkHistory(history, reading);
-      if (slow.valid === true) seen.valid++;
-      if (fast === undefined) continue;
-      expect({ valid: fast.valid, keys: fast.keys, operations: fast.operations }).toEqual({
-        valid: slow.valid,
-        keys: slow.keys,
-        operations: slow.operations,
-      });
-      if (fast.valid === true) seen.passed++;
-    }
-    expect(seen.columns).toBeGreaterThan(count / 4);
-    expect(seen.passed).toBe(seen.valid);
-    expect(seen.passed).toBeGreaterThan(5);
-  });
-});
+describe.each([{}, { nilRead: 'any', failedCas: 'observed' } as const])(
+  'with the interpretation %j',
+  (reading) => {
+    test.each(FAMILIES)('produces the same columns and verdicts for a $name', (family) => {
+      const seen = { columns: 0, valid: 0, passed: 0 };
+      const count = cases(240);
+      for (let i = 0; i < count; i++) {
+        const text = textOf(`packed/${family.name}/${i}`, family.initial, family);
+        const { history } = parseHistory(text);
+        const packed = packText(text);
+        if (packed === undefined) throw new Error(`seed ${i} was declined by the columnar reader`);
+        const keys = packedColumns(packed, family.initial, reading);
+        const calls = callsByKey(history.events).map((k) => understood(k.calls, reading).calls);
+        const columns = calls.map((each) => registerColumns(each, family.initial));
+        expect(keys === undefined).toBe(columns.some(isUnfit));
+        if (keys === undefined) continue;
+        seen.columns++;
+        expect(keys.map((k) => plain(k.columns))).toEqual(columns.map((c) => plain(c as Columns)));
+        const fast = checkPacked(packed, reading);
+        const slow = checkHistory(history, reading);
+        if (slow.valid === true) seen.valid++;
+        if (fast === undefined) continue;
+        expect({ valid: fast.valid, keys: fast.keys, operations: fast.operations }).toEqual({
+          valid: slow.valid,
+          keys: slow.keys,
+          operations: slow.operations,
+        });
+        if (fast.valid === true) seen.passed++;
+      }
+      expect(seen.columns).toBeGreaterThan(count / 4);
+      expect(seen.passed).toBe(seen.valid);
+      expect(seen.passed).toBeGreaterThan(5);
+    });
+  },
+);
 
-test('a search that gives up is unknown in the same words', () => {
+test('reports an abandoned search with the same explanation', () => {
   const seen = { unknown: 0, invalid: 0 };
   for (let i = 0; i < 600; i++) {
     const family = registerFamily(3);
@@ -101,17 +104,17 @@ const OKED = '{"process":0,"type":"ok","f":"read","key":1,"value":3}\n';
 
 test.each([
   ['a header that is not first', READ + HEADER],
-  ['no JSON', `${READ}{"process":0,\n`],
+  ['invalid JSON', `${READ}{"process":0,\n`],
   ['a list', `${READ}[]\n`],
-  ['an index that goes back', READ.replace('{', '{"index":4,') + OKED.replace('{', '{"index":4,')],
-  ['a time that goes back', READ.replace('{', '{"time":4,') + OKED.replace('{', '{"time":3,')],
-  ['two open at once', READ + READ],
-  ['none open', OKED],
-  ['another f', READ + OKED.replace('read', 'write')],
-  ['another key', READ + OKED.replace('"key":1', '"key":2')],
-  ['a value that is none', READ + OKED.replace('3', '{"a":1}')],
+  ['a decreasing index', READ.replace('{', '{"index":4,') + OKED.replace('{', '{"index":4,')],
+  ['a decreasing time', READ.replace('{', '{"time":4,') + OKED.replace('{', '{"time":3,')],
+  ['two pending operations of one process', READ + READ],
+  ['a completion without an invocation', OKED],
+  ['a different f', READ + OKED.replace('read', 'write')],
+  ['a different key', READ + OKED.replace('"key":1', '"key":2')],
+  ['an invalid value', READ + OKED.replace('3', '{"a":1}')],
   ['an unknown type', READ.replace('invoke', 'maybe')],
-])('%s is left to the ordinary reader', (_, text) => {
+])('leaves %s to the general reader', (_, text) => {
   expect(packText(text)).toBeUndefined();
 });
 
@@ -126,7 +129,7 @@ test.each([
     'unknown fields and no line break',
     '{"process":0,"type":"invoke","f":"write","colour":{"a":1},"value":-7}',
   ],
-])('%s are read', (_, line) => {
+])('reads %s', (_, line) => {
   const text = HEADER + line;
   const packed = packText(text);
   const [event] = parseHistory(text).history.events;
@@ -134,7 +137,7 @@ test.each([
   expect(key?.columns.values.at(-1)).toEqual(event?.value);
 });
 
-test('what replicas hold at the end is judged too; what it cannot judge alone is left', () => {
+test('checks final replica states, and declines those that it cannot check alone', () => {
   const sample = (node: string, value: number) =>
     `{"process":"final","type":"ok","key":1,"node":"${node}","value":${value}}\n`;
   const write = '{"process":1,"type":"invoke","f":"write","key":1,"value":3}\n';

@@ -1,7 +1,7 @@
 /**
- * The check of a packed history: registers only, by zones and the frontier search, without an object per operation.
- * For what is wrong it names the operations that the ordinary check has to look at again to explain it. What it does
- * not understand it leaves to the ordinary check.
+ * Checks a columnar register history with zones and the frontier search, without allocating an object per operation.
+ * For each anomaly it lists the operations that the general checker must reread to explain it. Anything that it does
+ * not support is left to the general checker.
  */
 import type { PackedHistory } from '../history/columnar/packed-history.ts';
 import type { CheckRequest } from './check.ts';
@@ -21,25 +21,27 @@ import { suspectRows } from './packed-suspects.ts';
 import { type Undecided, gaveUp } from './undecided.ts';
 import type { Anomaly, Verdict } from './verdict.ts';
 
-/** All operations of an invalid key are looked at again to explain it, up to this many for all keys together. */
+/** Invalid keys are reread in full for their explanation, up to this many operations in total. */
 const EXPLAIN_MAX = 100_000;
-/** Of a larger key, at most this many operations are looked at again. */
+/** The maximum number of operations to reread from a key that is too large to reread in full. */
 const SUSPECTS_MAX = 20_000;
-/** Models that a packed history can be judged by. */
+/** The models that the columnar check supports. */
 const REGISTERS = ['register', 'cas-register'];
 
 export interface PackedRequest extends CheckRequest {
-  /** Build no linearization and plant no violations. */
+  /** Whether to skip building a linearization and running the self-check. */
   readonly verdictOnly?: boolean;
-  /** Invalid keys are named whole, to be explained, up to this many operations in total. Default: 100,000. */
+  /**
+   * The total number of operations up to which invalid keys are listed in full for explanation. Defaults to 100,000.
+   */
   readonly explainMax?: number;
-  /** The operations of the history are not needed afterwards: their memory is freed. */
+  /** Whether the history's operations may be freed because they are not needed afterwards. */
   readonly last?: boolean;
-  /** The history holds only some of the keys, so one without observations is judged all the same. */
+  /** Whether the history is only a subset of the keys, in which case it is checked even if it has no observations. */
   readonly partial?: boolean;
 }
 
-/** The verdict; undefined: the ordinary check has to judge the history. */
+/** Returns the verdict, or undefined if the history needs the general checker. */
 export function checkPacked(history: PackedHistory, request: PackedRequest): Verdict | undefined {
   const check = packedCheck(history, request);
   if (check === undefined) return undefined;
@@ -47,7 +49,7 @@ export function checkPacked(history: PackedHistory, request: PackedRequest): Ver
   return check.verdict();
 }
 
-/** Prepares the check; undefined: the history cannot be judged as columns. */
+/** Prepares the check, or returns undefined if the history cannot be checked in columnar form. */
 export function packedCheck(
   history: PackedHistory,
   request: PackedRequest,
@@ -70,15 +72,15 @@ export function packedCheck(
   return new PackedCheck(history, keys, request, ask, sampled);
 }
 
-/** Did all replicas answer at the end, and hold the same values? */
+/** Returns whether all replicas responded to the final reads with the same values. */
 function agree({ final }: PackedHistory): boolean {
   const { anomalies, notServed } = judgeDivergence(final);
   return anomalies.length === 0 && notServed.length === 0;
 }
 
 /**
- * Did any completed operation observe a value? Without one nothing could have been wrong. One that replaced the initial
- * value, with no other beside it, is left to the ordinary check.
+ * Returns whether any completed operation observed a value, without which no violation is possible. A lone replacement
+ * of the initial value is left to the general checker.
  */
 function looks({ n, f, a, ret }: Columns): boolean {
   let [done, first] = [0, false];
@@ -92,7 +94,7 @@ function looks({ n, f, a, ret }: Columns): boolean {
   return false;
 }
 
-/** Did a cas replace the initial value? */
+/** Returns whether a cas replaced the initial value. */
 function replacesFirst({ columns: { f, a, ret, row }, nameOf }: PackedKey): boolean {
   return f.some(
     (each, i) =>
@@ -100,7 +102,9 @@ function replacesFirst({ columns: { f, a, ret, row }, nameOf }: PackedKey): bool
   );
 }
 
-/** A check under way. Zones judge the keys that they can; the others may be searched on any thread. */
+/**
+ * A columnar check in progress. Zones check the keys that they apply to, and the rest may be searched on any thread.
+ */
 export class PackedCheck {
   readonly keys: readonly PackedKey[];
   readonly #history: PackedHistory;
@@ -132,12 +136,12 @@ export class PackedCheck {
     );
   }
 
-  /** Event number of the invocation of each row. */
+  /** The event index of each row's invocation. */
   get event(): Int32Array {
     return (this.keys[0] as PackedKey).event;
   }
 
-  /** Lets zones judge the keys that they can, and returns the keys that are left. */
+  /** Checks the keys that zones apply to, and returns the remaining ones. */
   searches(): number[] {
     return [...this.keys.keys()].filter((key) => {
       const outcome = judgeByZones(this.#key(key).columns, this.asks(key));
@@ -146,7 +150,7 @@ export class PackedCheck {
     });
   }
 
-  /** Searches one key in this thread; `meanwhile` is called now and then. */
+  /** Searches one key in this thread, calling `meanwhile` periodically. */
   search(key: number, meanwhile?: () => void): KeyOutcome {
     const { onProgress } = this.#request;
     const onReached = (at: Reached): void => {
@@ -156,7 +160,7 @@ export class PackedCheck {
     return judgeBySearch(this.#key(key).columns, this.asks(key), onReached);
   }
 
-  /** What is asked about a key. Once a key is invalid, nothing is planted into the others. */
+  /** Returns the options for checking a key. The self-check is skipped once any key is invalid. */
   asks(key: number): ColumnsAsk {
     const plant = this.#ask.prove && !this.#invalid && this.#planting.sure.has(key);
     return { ...this.#ask, plant };
@@ -179,13 +183,13 @@ export class PackedCheck {
     return { done: this.#done, of: this.keys.length, key: this.#key(key).key, event, width };
   }
 
-  /** The verdict, once all keys are judged; undefined: the ordinary check has to look at the history. */
+  /** Returns the verdict after all keys are checked, or undefined if the history needs the general checker. */
   verdict(): Verdict | undefined {
     const sum = this.sum();
     return sum && verdictOf(sum, this.told);
   }
 
-  /** What `verdictOf` needs beside the sum. */
+  /** The context that is needed, in addition to the summary, to build a verdict. */
   get told(): Told {
     const { final, reads, nils } = this.#history;
     const silent = this.#request.nilRead === 'any' ? nils : 0;
@@ -193,7 +197,7 @@ export class PackedCheck {
     return { reads, silent, sampled, unplanted: !this.#ask.prove };
   }
 
-  /** The sum over the keys that were judged; undefined: the ordinary check has to look at them. */
+  /** Summarizes the keys checked so far, or returns undefined if they need the general checker. */
   sum(): KeySum | undefined {
     const sum = emptySum(this.#history.n, this.keys.length);
     const { initial = this.#history.header.initial ?? null } = this.#request;
@@ -231,7 +235,7 @@ export class PackedCheck {
     return { key, reason, why, detail };
   }
 
-  /** Keys are explained by all of their operations while these are not too many in total. */
+  /** Builds the anomalies. Each lists all operations of its key, until the total reaches the limit. */
   #anomalies(wrong: readonly (readonly [number, Conflict])[]): Anomaly[] {
     let room = this.#request.explainMax ?? EXPLAIN_MAX;
     return wrong.map(([at, conflict]) => {
@@ -242,22 +246,22 @@ export class PackedCheck {
     });
   }
 
-  /** The anomaly as far as the columns show it, and the operations to look at again. */
+  /** Builds a preliminary anomaly from the columns, listing the operations to reread. */
   #anomaly(judged: PackedKey, conflict: Conflict, whole: boolean): Anomaly {
     const { key, columns, operations, failed, event } = judged;
     const row = culpritRow(conflict);
     const named = new Set([row, ...rowsOf(conflict)]);
     const more = whole ? [...columns.row] : suspectRows(columns, [...named], SUSPECTS_MAX);
-    // A value that nobody wrote may come from a write that failed.
+    // A value with no writer may come from a failed write.
     const unmade =
       (whole || conflict.kind === 'phantom') && failed.length <= EXPLAIN_MAX ? failed : [];
     const i = columns.row.indexOf(row);
     const value = columns.values[(columns.f[i] === CAS ? columns.b : columns.a)[i] as number];
-    const became = columns.ret[i] === NEVER ? 'with unknown outcome' : 'completed';
+    const became = columns.ret[i] === NEVER ? 'indeterminate' : 'completed';
     return {
       type: 'nonlinearizable',
       ...(key !== undefined && { key }),
-      why: `No order of the operations explains the ${judged.nameOf(row)} (${JSON.stringify(value)}, ${became}) of event ${event[row]}.`,
+      why: `No linearization explains the ${judged.nameOf(row)} (${JSON.stringify(value)}, ${became}) at event ${event[row]}.`,
       operations: [...named].map((each) => event[each] as number),
       optional: [...(more ?? []), ...unmade]
         .filter((r) => !named.has(r))

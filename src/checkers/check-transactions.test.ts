@@ -1,4 +1,4 @@
-/** Transactions of a user's own code, as a test of theirs would record and judge them. */
+/** Records and checks transactions in the way that a user's own test would. */
 import { describe, expect, test } from 'vitest';
 import type { Value } from '../base/operation.ts';
 import { record } from '../history/record.ts';
@@ -8,7 +8,10 @@ import { explain } from './explain.ts';
 
 type Micro = readonly [f: 'append' | 'r', key: number, value: Value];
 
-/** Lists in memory. Without a lock each transaction reads a snapshot, and nobody looks before it writes. */
+/**
+ * An in-memory store of lists. Without a lock, each transaction reads a snapshot and writes without checking for
+ * conflicts.
+ */
 class Store {
   #lists = new Map<number, readonly Value[]>();
   #last: Promise<unknown> = Promise.resolve();
@@ -59,31 +62,31 @@ async function historyOf(locks: boolean) {
   return history;
 }
 
-describe('a store of lists', () => {
-  test('with a lock is strictly serializable, and the pass is worth something', async () => {
+describe('a list store', () => {
+  test('is strictly serializable with a lock, and passes the self-check', async () => {
     const verdict = checkTransactions(await historyOf(true), { models: ['strict-serializable'] });
     expect(verdict.valid, explain(verdict)).toBe(true);
     expect(verdict).toMatchObject({ operations: 40, power: { planted: expect.any(Number) } });
   });
 
-  test('without one loses updates, which snapshot isolation forbids', async () => {
+  test('loses updates without a lock, which snapshot isolation forbids', async () => {
     const verdict = checkTransactions(await historyOf(false), { models: ['snapshot-isolation'] });
     expect(verdict.valid, explain(verdict)).toBe(false);
     expect(explain(verdict)).toMatch(/invalid: [\w-]+ on key/);
     expect(verdict.consistency?.refuted).toEqual(['snapshot-isolation']);
   });
 
-  test('a model that no history could refute is refused, whatever the history', async () => {
+  test('rejects a consistency model that no history could violate', async () => {
     for (const name of ['linearizable', 'causal', 'snapshot isolation', '']) {
       const verdict = checkTransactions(await historyOf(false), {
         models: [name as ConsistencyModel],
       });
       expect(verdict).toMatchObject({ valid: 'unknown', reason: 'not-applicable' });
-      expect(explain(verdict)).toMatch(/no rule|no consistency model/);
+      expect(explain(verdict)).toMatch(/cannot be checked|unknown consistency model/);
     }
   });
 
-  test('what is no transaction is no pass', async () => {
+  test('does not pass a history without transactions', async () => {
     const { run, history } = record();
     await run(0, { f: 'write', key: 1, value: 1 }, async () => undefined);
     const models: ConsistencyModel[] = ['serializable'];

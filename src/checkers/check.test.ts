@@ -28,8 +28,8 @@ const REPEATED = `
   3 invoke read key=3
   3 ok read key=3 1`;
 
-describe('a verdict on a whole history', () => {
-  test('each key by what suits it; the linearization and the power of the check are kept', () => {
+describe('checking a whole history', () => {
+  test('uses the best algorithm for each key and reports the linearization and self-check', () => {
     const verdict = checkHistory(historyOf(`${GOOD}${ADDS}${REPEATED}`));
     expect(verdict).toMatchObject({
       valid: true,
@@ -45,7 +45,7 @@ describe('a verdict on a whole history', () => {
     ]);
   });
 
-  test('one bad key makes it invalid, named by key, operations and reason', () => {
+  test('reports an invalid key with its operations and the reason', () => {
     const verdict = checkHistory(historyOf(`${STALE}${ADDS}`));
     expect(verdict).toMatchObject({
       valid: false,
@@ -53,7 +53,7 @@ describe('a verdict on a whole history', () => {
     });
   });
 
-  test('an algorithm can be asked for; zones alone do not judge what they cannot', () => {
+  test('honors the requested algorithm, and zones decline keys that they cannot check', () => {
     const history = historyOf(REPEATED);
     expect(checkHistory(history, { algorithm: 'wgl' })).toMatchObject({
       valid: true,
@@ -62,7 +62,7 @@ describe('a verdict on a whole history', () => {
     expect(checkHistory(history, { algorithm: 'zones' })).toMatchObject({
       valid: 'unknown',
       reason: 'not-applicable',
-      why: 'key 3 cannot be judged by zones: a value is written twice.',
+      why: 'key 3 cannot be checked with zones: a value is written twice.',
     });
     expect(checkHistory(historyOf(STALE), { algorithm: 'wgl' })).toMatchObject({
       valid: false,
@@ -70,15 +70,15 @@ describe('a verdict on a whole history', () => {
     });
   });
 
-  test('a limit that is reached makes it unknown, with the place and the width', () => {
+  test('returns unknown with the position and concurrency when a limit is reached', () => {
     const verdict = checkHistory(historyOf(STALE), { algorithm: 'wgl', limits: { steps: 2 } });
     expect(verdict).toMatchObject({ valid: 'unknown', reason: 'budget', detail: { key: 1 } });
     const memory = checkHistory(historyOf(STALE), { algorithm: 'wgl', limits: { bytes: 10 } });
     expect(memory).toMatchObject({ valid: 'unknown', reason: 'memory' });
-    expect(memory.valid === 'unknown' && memory.why).toMatch(/limit of memory/);
+    expect(memory.valid === 'unknown' && memory.why).toMatch(/memory limit/);
   });
 
-  test('nothing observed is never valid', () => {
+  test('never returns valid if nothing was observed', () => {
     const nothing = { valid: 'unknown', reason: 'nothing-to-check' };
     expect(checkHistory(historyOf(''))).toMatchObject(nothing);
     expect(checkHistory(historyOf('0 invoke write 1\n0 ok write 1'))).toMatchObject(nothing);
@@ -87,7 +87,7 @@ describe('a verdict on a whole history', () => {
     expect(checkHistory(historyOf(GOOD), { checkers: ['divergent'] })).toMatchObject(nothing);
   });
 
-  test('reads of empty lists alone are reads of a list, not of a value nobody wrote', () => {
+  test('treats reads of empty lists as list reads rather than as unwritten values', () => {
     const reads = `
       0 invoke read
       0 ok read []
@@ -98,50 +98,50 @@ describe('a verdict on a whole history', () => {
     expect(checkHistory(historyOf(phantom)).valid).toBe(false);
   });
 
-  test('what was observed but could not have been wrong is weak', () => {
+  test('marks the verdict as weak if no observation could have been wrong', () => {
     const one = historyOf('0 invoke cas [null,1]\n0 ok cas [null,1]');
     expect(checkHistory(one)).toMatchObject({ valid: true, weak: true });
   });
 
-  test('the initial value comes from the request, else from the header, else it is absent', () => {
+  test('takes the initial value from the request, then the header, and otherwise treats it as absent', () => {
     const reads = '0 invoke read\n0 ok read 5';
     expect(checkHistory(historyOf(reads)).valid).toBe(false);
     expect(checkHistory(historyOf(reads, { initial: 5 })).valid).toBe(true);
     expect(checkHistory(historyOf(reads, { initial: 4 }), { initial: 5 }).valid).toBe(true);
   });
 
-  test('a model that does not fit, or is not known, is unknown', () => {
+  test('returns unknown for an inapplicable or unrecognized model', () => {
     expect(checkHistory(historyOf(GOOD, { model: 'append-list' }))).toMatchObject({
       reason: 'not-applicable',
-      why: 'The append-list model knows no operation "write" (event 0); it knows append, read.',
+      why: 'The append-list model does not support the operation "write" (event 0); it supports append, read.',
     });
     expect(checkHistory(historyOf(GOOD, { model: 'heap' }))).toMatchObject({
       reason: 'not-applicable',
-      why: 'There is no model "heap".',
+      why: 'Unknown model "heap".',
     });
     expect(checkHistory(historyOf('0 invoke shove 1\n0 ok shove 1'))).toMatchObject({
       reason: 'not-applicable',
     });
     expect(checkHistory(historyOf('0 invoke cas 4\n0 ok cas 4'))).toMatchObject({
       reason: 'not-applicable',
-      why: 'A cas takes [old, new], event 0 has 4.',
+      why: 'A cas takes [old, new], but event 0 has 4.',
     });
     expect(checkHistory(historyOf('0 invoke add "x"\n0 ok add "x"'))).toMatchObject({
       reason: 'not-applicable',
-      why: 'An add to a register takes a number, event 0 has "x".',
+      why: 'An add to a register takes a number, but event 0 has "x".',
     });
     expect(checkHistory(historyOf(GOOD), { checkers: ['mine'] })).toMatchObject({
       reason: 'not-applicable',
-      why: 'There is no checker "mine".',
+      why: 'Unknown checker "mine".',
     });
   });
 
-  test('brute force confirms small keys on request', () => {
+  test('confirms small keys by brute force on request', () => {
     expect(checkHistory(historyOf(STALE), { verify: true }).valid).toBe(false);
     expect(checkHistory(historyOf(`${GOOD}${ADDS}`), { verify: true }).valid).toBe(true);
   });
 
-  test('progress is told after each key', () => {
+  test('reports progress after each key', () => {
     const told: CheckProgress[] = [];
     checkHistory(historyOf(`${GOOD}${ADDS}`), { onProgress: (p) => told.push(p) });
     expect(told).toEqual([
@@ -151,7 +151,7 @@ describe('a verdict on a whole history', () => {
   });
 });
 
-/** Counts all operations of the history together; `f` must be `tick`. */
+/** A model that counts all operations across keys. `f` must be `tick`. */
 const COUNTING: Model<number> = {
   name: 'counting',
   init: 0,
@@ -162,14 +162,14 @@ const COUNTING: Model<number> = {
   key: (s) => s,
 };
 
-describe("a user's model", () => {
+describe('a custom model', () => {
   const ticks = (second: number) => `
     0 invoke tick key=1
     0 ok tick key=1 result=1
     0 invoke tick key=2
     0 ok tick key=2 result=${second}`;
 
-  test('judges the history as one', () => {
+  test('checks the history as a single object', () => {
     expect(checkHistory(historyOf(ticks(2)), { model: COUNTING }).valid).toBe(true);
     expect(checkHistory(historyOf(ticks(1)), { model: COUNTING })).toMatchObject({
       valid: false,
@@ -177,7 +177,7 @@ describe("a user's model", () => {
     });
   });
 
-  test('may say which parts are independent', () => {
+  test('can partition the history into independent parts', () => {
     const parted = { ...COUNTING, partition: (op: { key: number }) => String(op.key) };
     expect(checkHistory(historyOf(ticks(1)), { model: parted }).valid).toBe(true);
     const partly = {
@@ -187,17 +187,17 @@ describe("a user's model", () => {
     expect(checkHistory(historyOf(ticks(1)), { model: partly }).valid).toBe(false);
   });
 
-  test('that throws makes the verdict unknown, never valid', () => {
+  test('yields unknown rather than valid if it throws', () => {
     expect(checkHistory(historyOf(GOOD), { model: COUNTING })).toMatchObject({
       valid: 'unknown',
       reason: 'crashed-check',
-      why: 'The check itself failed: only ticks',
+      why: 'The checker crashed: only ticks',
     });
   });
 });
 
-describe('a checker that is wrong says so, and nothing else', () => {
-  /** Says yes as often as that, then no. */
+describe('an inconsistent checker result yields unknown', () => {
+  /** Returns a model that accepts the first `yes` steps and rejects the rest. */
   const fickle = (yes: number): Model<number> => {
     let left = yes;
     return {
@@ -210,13 +210,15 @@ describe('a checker that is wrong says so, and nothing else', () => {
   const broken = { valid: 'unknown', reason: 'crashed-check' };
   const two = '0 invoke tick\n0 ok tick\n0 invoke tick\n0 ok tick';
 
-  test('when the linearization does not hold', () => {
+  test('if the linearization fails verification', () => {
     const verdict = checkHistory(historyOf(two), { model: fickle(3) });
     expect(verdict).toMatchObject(broken);
-    expect(verdict.valid === 'unknown' && verdict.why).toMatch(/does not hold: tick \(event 2\)/);
+    expect(verdict.valid === 'unknown' && verdict.why).toMatch(
+      /failed verification: tick \(event 2\)/,
+    );
   });
 
-  test('when brute force disagrees', () => {
+  test('if brute force disagrees', () => {
     const verdict = checkHistory(historyOf(two), { model: fickle(4), verify: true });
     expect(verdict).toMatchObject(broken);
     expect(verdict.valid === 'unknown' && verdict.why).toMatch(
@@ -228,14 +230,14 @@ describe('a checker that is wrong says so, and nothing else', () => {
     expect(checkHistory(historyOf(two), { model: late, verify: true })).toMatchObject(broken);
   });
 
-  /** Says no once, then yes. */
+  /** Returns a step function that rejects its first call and accepts the rest. */
   function moody(): (s: number) => number | undefined {
     let no = 1;
     return (s) => (no-- > 0 ? undefined : s + 1);
   }
 });
 
-describe('replicas at the end', () => {
+describe('final replica states', () => {
   const sample = (node: string, more: Partial<FinalSample> = {}): FinalSample => ({
     index: 0,
     process: 'final',
@@ -250,21 +252,21 @@ describe('replicas at the end', () => {
   });
   const check = (...final: FinalSample[]) => checkHistory(historyOf(GOOD, {}, final));
 
-  test('that agree leave the verdict as it is', () => {
+  test('leave the verdict unchanged if they agree', () => {
     expect(check(sample('n1'), sample('n2'))).toMatchObject({
       valid: true,
       checker: 'zones 1 key; divergent 1 key',
     });
   });
 
-  test('that differ are an anomaly, with what each holds', () => {
+  test('are reported as an anomaly with each value if they differ', () => {
     expect(check(sample('n1'), sample('n2', { value: 9, ts: '3.2', state: 'V' }))).toMatchObject({
       valid: false,
       anomalies: [
         {
           type: 'divergent',
           key: 1,
-          why: 'After all faults were healed the replicas hold different values: n1 4 (2.1), n2 9 (3.2).',
+          why: 'After all faults were healed, the replicas hold different values: n1 4 (2.1), n2 9 (3.2).',
           detail: {
             nodes: [
               { node: 'n1', value: 4, ts: '2.1' },
@@ -275,17 +277,17 @@ describe('replicas at the end', () => {
       ],
     });
     expect(check(sample('n1'), sample('n2', { ts: '3.2' }))).toMatchObject({
-      anomalies: [{ why: expect.stringContaining('the same value under different timestamps') }],
+      anomalies: [{ why: expect.stringContaining('the same value with different timestamps') }],
     });
     expect(check(sample('n1'), sample('n2', { ts: null })).valid).toBe(true);
   });
 
-  test('that did not serve a key make it unknown, with key and node', () => {
+  test('yield unknown, naming the key and node, if a key was not served', () => {
     const silent = sample('n2', { type: 'fail', value: null, error: 'NOTSERVING' });
     expect(check(sample('n1'), silent)).toMatchObject({
       valid: 'unknown',
       reason: 'not-served',
-      why: 'After all faults were healed n2 did not serve key 1: NOTSERVING',
+      why: 'After all faults were healed, n2 did not serve key 1: NOTSERVING',
     });
     expect(check(sample('n1'), sample('n2'), sample('n1', { key: 2 }))).toMatchObject({
       reason: 'not-served',
@@ -296,12 +298,12 @@ describe('replicas at the end', () => {
     });
   });
 
-  test('are counted by their last sample', () => {
+  test('are compared by their last sample', () => {
     expect(check(sample('n1', { value: 3 }), sample('n2'), sample('n1')).valid).toBe(true);
   });
 });
 
-test('the worst wins', () => {
+test('combines verdicts by taking the worst', () => {
   const valid = checkHistory(historyOf(GOOD));
   const invalid = checkHistory(historyOf(STALE));
   const unknown = checkHistory(historyOf(''));
@@ -317,16 +319,16 @@ test('the worst wins', () => {
   expect(joinVerdicts([]).valid).toBe('unknown');
 });
 
-test('what is no history is unknown, and says why', () => {
+test('returns unknown with a reason for a malformed history', () => {
   expect(checkHistory(historyOf('0 ok read 3'))).toMatchObject({
     valid: 'unknown',
     reason: 'not-applicable',
-    why: 'This is no history: event 0: an "ok" for process 0, which has no operation open.',
+    why: 'The history is malformed: event 0: an "ok" for process 0, which has no open operation.',
   });
   expect(checkHistory(historyOf('0 invoke read\n0 invoke read')).valid).toBe('unknown');
 });
 
-test('on garbage: a verdict, never an exception, and never valid without an operation', () => {
+test('never throws on garbage and never returns valid without an operation', () => {
   const value = fc.oneof(
     fc.constantFrom(null, 0, 1, 2, -0, Number.NaN, 2 ** 53, 'a', '', [1], [1, 2], [[], null]),
     fc.jsonValue({ maxDepth: 3 }),

@@ -1,7 +1,7 @@
 /**
- * The check of a whole history. It never throws, whatever the history holds and whatever a user's model does.
+ * Checks a whole history. It never throws, regardless of the history's contents or the behavior of a custom model.
  *
- * All checks that apply are made; the worst verdict wins. An exception inside one is `unknown`, never a pass.
+ * All applicable checkers run, and the worst verdict wins. An exception in a checker yields `unknown`, never a pass.
  */
 import type { History } from '../history/event.ts';
 import { MalformedHistory } from './calls.ts';
@@ -16,19 +16,22 @@ import { notJudged } from './undecided.ts';
 import type { Invalid, Judged, Unknown, Valid, Verdict } from './verdict.ts';
 
 export interface CheckRequest extends LinearizableRequest, Omit<TransactionsRequest, 'kind'> {
-  /** Which checks; default: what the header asks for, else all that the history has something for. */
+  /** The checkers to run. Defaults to those in the header, or else to all that apply to the history. */
   readonly checkers?: readonly string[] | undefined;
 }
 
-/** Pure; never throws. `checkMs` is set by the caller, who has a clock. */
+/**
+ * Checks a history without side effects, and never throws. The caller sets `checkMs`, because this function has no
+ * clock.
+ */
 export function checkHistory(history: History, request: CheckRequest = {}): Verdict {
   const wanted = request.checkers ?? checksOf(history.header) ?? USUAL_CHECKS;
   const odd = wanted.find((name) => !CHECKER_NAMES.includes(name));
-  if (odd !== undefined) return notJudged('not-applicable', `There is no checker "${odd}".`);
+  if (odd !== undefined) return notJudged('not-applicable', `Unknown checker "${odd}".`);
   try {
     const verdicts: Verdict[] = [];
     const model = request.model ?? history.header.model;
-    // Transactions are judged by Elle's rules; other checks are made only where they are asked for by name.
+    // Transactions are checked with Elle's rules. Other checkers run only if they are requested by name.
     const txns = isTxnKind(model);
     if (wanted.includes('elle') && (txns || request.checkers !== undefined))
       verdicts.push(judgeTransactions(history, { ...request, ...(txns && { kind: model }) }));
@@ -43,13 +46,13 @@ export function checkHistory(history: History, request: CheckRequest = {}): Verd
       : joinVerdicts(verdicts);
   } catch (error) {
     if (error instanceof MalformedHistory)
-      return notJudged('not-applicable', `This is no history: ${error.message}`);
+      return notJudged('not-applicable', `The history is malformed: ${error.message}`);
     const message = error instanceof Error ? error.message : String(error);
-    return notJudged('crashed-check', `The check itself failed: ${message}`);
+    return notJudged('crashed-check', `The checker crashed: ${message}`);
   }
 }
 
-/** The worst of several verdicts on one history, with all anomalies. */
+/** Combines several verdicts on one history into the worst of them, keeping all anomalies. */
 export function joinVerdicts(verdicts: readonly Verdict[]): Verdict {
   const first = verdicts[0];
   if (first === undefined) return notJudged('nothing-to-check', 'Nothing was checked.');
@@ -81,7 +84,7 @@ function joinProperties(
   return { properties, ...(only && { onlyProperties: true }) };
 }
 
-/** The sum of all planted violations; weak where one of the verdicts is. */
+/** Sums the self-check results. The combined verdict is weak if any of the verdicts is. */
 function joinPower(verdicts: readonly Valid[]): Pick<Valid, 'power' | 'weak'> {
   const powers = verdicts.flatMap(({ power }) => power ?? []);
   const sum = (of: 'planted' | 'found'): number => powers.reduce((n, power) => n + power[of], 0);
@@ -108,7 +111,7 @@ function divergence(history: History): Verdict | undefined {
     ...judged,
     valid: 'unknown',
     reason: 'not-served',
-    why: `After all faults were healed ${missing.node} did not serve key ${missing.key}${more}: ${missing.why}`,
+    why: `After all faults were healed, ${missing.node} did not serve key ${missing.key}${more}: ${missing.why}`,
     detail: { key: missing.key, node: missing.node, notServed: notServed.length },
   };
 }

@@ -2,50 +2,57 @@ import type { Op, Outcome } from '../base/operation.ts';
 import type { History } from '../history/event.ts';
 import type { Anomaly, Limits } from './verdict.ts';
 
-/** The answer of a checker; a whole `Verdict` is one too. */
+/** The result of a checker. A full `Verdict` also satisfies this type. */
 export type CheckerAnswer =
   | { readonly valid: true }
   | { readonly valid: false; readonly anomalies: readonly Anomaly[] }
   | { readonly valid: 'unknown'; readonly why: string };
 
-/** Pure, and answers for any history, even a malformed one. Limits are steps and bytes, never seconds. */
+/**
+ * A checker must be pure and must return a result for any history, even a malformed one. Its limits are in steps and
+ * bytes, never in seconds.
+ */
 export interface Checker {
   readonly name: string;
   check(history: History, limits?: Limits): CheckerAnswer;
 }
 
-/** A sequential specification: a built-in one, or a user's module (`--model ./mine.ts`). */
+/** A sequential specification, either built in or loaded from a module with `--model ./mine.ts`. */
 export interface Model<S = unknown> {
   readonly name: string;
   readonly init: S;
-  /** The state after `op` with that result; undefined: the operation cannot give this result in this state. */
+  /** Returns the state after `op`, or undefined if the operation cannot produce `result` in this state. */
   step(s: S, op: Op, result: Outcome): S | undefined;
-  /** States with equal keys must behave alike. */
+  /** Returns a key that identifies the state. States with equal keys must behave identically. */
   key(s: S): string | number;
-  /** Name of the independent part of the history that the operation belongs to; undefined: do not split. */
+  /**
+   * Returns the name of the independent partition that the operation belongs to, or undefined to disable partitioning.
+   */
   partition?(op: Op): string | undefined;
-  /** What holds for an operation with that result in every state. Only makes the search faster. */
+  /** Returns properties of the operation and result that hold in every state. This is only an optimization. */
   traits?(op: Op, result: Outcome): Traits;
-  /** False only if the operation can never become possible from this state on. Only makes the search faster. */
+  /** Returns false only if the operation can never become legal from this state. This is only an optimization. */
   viable?(s: S, op: Op, result: Outcome): boolean;
   /**
-   * `late`: only much later operations show which order of concurrent operations was right (a stack, a priority
-   * queue). Such a model is searched depth first. Only makes the search faster. Default `early`.
+   * Use `late` if the order of concurrent operations only becomes visible much later, as in a stack or priority queue.
+   * Such a model is searched depth-first. This is only an optimization, and defaults to `early`.
    */
   readonly observed?: 'early' | 'late';
-  /** Gets the whole history of the key and says which steps lead nowhere. Only makes the search faster. */
+  /** Inspects the whole history of a key in advance to identify dead-end steps. This is only an optimization. */
   foresee?(history: readonly Foreseen[]): Foresight<S>;
 }
 
 export interface Foresight<S> {
   /**
-   * True only if no order can complete the history once the operation has taken effect in this state. The search may
-   * then fail earlier than at the return that cannot be placed.
+   * Returns true only if no linearization can be completed after applying the operation in this state. The search may
+   * then fail earlier than at the offending return.
    */
   refuses(s: S, op: Op, result: Outcome): boolean;
 }
 
-/** An operation that happened, or may have. `call` and `ret` number the events; Infinity: it never returned. */
+/**
+ * A completed or indeterminate operation. `call` and `ret` are event ranks, and `ret` is Infinity if it never returned.
+ */
 export interface Foreseen {
   readonly op: Op;
   readonly result: Outcome;
@@ -53,12 +60,16 @@ export interface Foreseen {
   readonly ret: number;
 }
 
-/** A wrong trait makes verdicts wrong; a missing one only costs time. */
+/**
+ * Properties that speed up the search. An incorrect trait causes wrong verdicts, whereas a missing one only costs time.
+ */
 export interface Traits {
-  /** The operation never changes the state: a read. */
+  /** The operation never changes the state, like a read. */
   readonly pure?: boolean;
-  /** The operation is possible in every state: a write, an add without an answer. */
+  /** The operation is legal in every state, like a write or an add without a result. */
   readonly total?: boolean;
-  /** The operation is possible in every state, and the state after it does not depend on the one before: a write. */
+  /**
+   * The operation is legal in every state and its resulting state does not depend on the previous one, like a write.
+   */
   readonly reset?: boolean;
 }

@@ -3,7 +3,7 @@ import { callsByKey } from './calls.ts';
 import { CAS, READ, WRITE, isUnfit, registerColumns } from './columns.ts';
 import { eventsOf } from './history.case.ts';
 
-/** Columns of one key as words. */
+/** Formats the columns of one key as strings. */
 function words(text: string, initial: number | null = null): string[] | string {
   const columns = registerColumns(callsByKey(eventsOf(text))[0]?.calls ?? [], initial);
   if (isUnfit(columns)) return columns.unfit;
@@ -49,26 +49,26 @@ test.each([
   ['0 invoke add 2\n0 ok add 2 result=5', ['3→5']],
   ['0 invoke add 0\n0 ok add 0 result=5', ['read 5']],
   ['0 invoke add 2\n0 fail add 2', []],
-  ['0 invoke add 2\n0 info add 2', 'an add with unknown outcome beside other writes'],
-  ['0 invoke add 2\n0 ok add 2', 'an add that answered with no number'],
-  ['0 invoke add "x"\n0 ok add "x" result=1', 'an add of something that is no number'],
+  ['0 invoke add 2\n0 info add 2', 'an indeterminate add mixed with other writes'],
+  ['0 invoke add 2\n0 ok add 2', 'an add with a non-numeric result'],
+  ['0 invoke add "x"\n0 ok add "x" result=1', 'an add with a non-numeric argument'],
   ['0 invoke delete\n0 ok delete result=0', ['read null']],
   ['0 invoke delete\n0 info delete', ['write null?']],
   ['0 invoke delete\n0 ok delete', ['write null']],
-  ['0 invoke delete\n0 ok delete result=1', 'a delete that removed a value it does not name'],
+  ['0 invoke delete\n0 ok delete result=1', 'a delete that removed an unknown value'],
   ['0 invoke append "a"\n0 ok append "a"', 'an operation "append"'],
 ])('%j', (text, expected) => {
   expect(words(text)).toEqual(expected);
 });
 
-test('on a key that sees add, absent and 0 are one value', () => {
+test('treats absent and 0 as equal on a key with adds', () => {
   expect(words('0 invoke add 1\n0 ok add 1 result=1\n0 invoke read\n0 ok read null')).toEqual([
     '0→1',
     'read 0',
   ]);
 });
 
-test('equal values have one id, whatever their shape; the initial one is 0', () => {
+test('assigns equal values the same ID, and the initial value ID 0', () => {
   const text =
     '0 invoke write [1,{"b64":"/w=="}]\n0 ok write\n0 invoke read\n0 ok read [1,{"b64":"/w=="}]';
   const columns = registerColumns(callsByKey(eventsOf(text))[0]?.calls ?? [], 7);

@@ -1,9 +1,9 @@
 /**
- * One key's operations as a struct of arrays: READ, WRITE and CAS over dense value ids.
+ * Stores one key's operations as a struct of arrays, with READ, WRITE and CAS over dense value IDs.
  *
- * Here alone the table of operations (docs/reference/histories.md) becomes what the register checkers judge. Operations that
- * failed did not happen and are dropped, unless they tell which value they found: then they are a READ. Reads without
- * an answer are dropped.
+ * This is the only place where history operations are translated for the register checkers. Failed operations are
+ * dropped, unless they report the value that they found, in which case they become a READ. Reads without a result are
+ * dropped. docs/reference/histories.md specifies the operations.
  */
 import type { Value } from '../base/operation.ts';
 import { type Call, NEVER, isUnknown } from './calls.ts';
@@ -11,32 +11,32 @@ import { type Call, NEVER, isUnknown } from './calls.ts';
 export const READ = 0;
 export const WRITE = 1;
 export const CAS = 2;
-/** A failed cas, which proves that the register held another value. */
+/** A failed cas, which proves that the register held a different value. */
 export const NOT = 3;
 
-/** Built once, never changed. Value id 0 is the initial value. */
+/** The immutable columns of one key. Value ID 0 is the initial value. */
 export interface Columns {
-  /** Number of operations. */
+  /** The number of operations. */
   readonly n: number;
-  /** READ, WRITE, CAS or NOT. */
+  /** The kind of each operation: READ, WRITE, CAS or NOT. */
   readonly f: Uint8Array;
-  /** READ, WRITE, NOT: the value; CAS: the value that was replaced. */
+  /** The value of a READ, WRITE or NOT, or the old value of a CAS. */
   readonly a: Int32Array;
-  /** CAS: the value after. */
+  /** The new value of a CAS. */
   readonly b: Int32Array;
   readonly call: Int32Array;
   readonly ret: Int32Array;
-  /** Index of the operation among the key's calls. */
+  /** The index of each operation among the key's calls. */
   readonly row: Int32Array;
-  /** Number of values, and the values by their ids. */
+  /** The number of distinct values, which `values` lists by ID. */
   readonly size: number;
   readonly values: readonly Value[];
 }
 
-/** The columns that have an entry for each operation. */
+/** The columns that have one entry per operation. */
 export type PerOperation = Pick<Columns, 'f' | 'a' | 'b' | 'call' | 'ret' | 'row'>;
 
-/** Empty columns for `n` operations. */
+/** Allocates empty columns for `n` operations. */
 export function roomFor(n: number): PerOperation {
   return {
     f: new Uint8Array(n),
@@ -48,7 +48,7 @@ export function roomFor(n: number): PerOperation {
   };
 }
 
-/** A part of the columns, without a copy. */
+/** Returns a view of a range of the columns. */
 export function partOf(
   { f, a, b, call, ret, row }: PerOperation,
   from: number,
@@ -65,8 +65,8 @@ export function partOf(
 }
 
 /**
- * The columns as they stood when operation `n` was called: the first `n` operations, where the outcome of those still
- * open is unknown. Linearizable if the whole key is.
+ * Returns the prefix of `n` operations, treating those still open at its end as indeterminate. The prefix is
+ * linearizable if the whole key is.
  */
 export function firstOf(columns: Columns, n: number): Columns {
   const end = columns.call[n] as number;
@@ -88,7 +88,7 @@ export function firstOf(columns: Columns, n: number): Columns {
   });
 }
 
-/** A copy with some columns replaced. `values` is made only when it is read. */
+/** Returns a copy with some columns replaced. `values` is computed lazily. */
 export function changed(columns: Columns, changes: Partial<Omit<Columns, 'values'>>): Columns {
   const { n, f, a, b, call, ret, row, size } = columns;
   return {
@@ -104,7 +104,7 @@ function larger(x: number, y: number): number {
   return x > y ? x : y;
 }
 
-/** Why an algorithm does not apply. */
+/** The reason why an algorithm does not apply. */
 export interface Unfit {
   readonly unfit: string;
 }
@@ -113,14 +113,15 @@ export function isUnfit(x: object): x is Unfit {
   return 'unfit' in x;
 }
 
-/** Does the key see an `add`? Then absent and 0 are one value. */
+/** Returns whether the key has an `add`, in which case an absent value is equivalent to 0. */
 export function seesAdd(calls: readonly Call[]): boolean {
   return calls.some((call) => call.invoke.f === 'add');
 }
 
 /**
- * Columns of one key, or why its operations are not all reads, writes and replacements of known values. `nullIsZero`:
- * absent and 0 are one value; give it where `calls` are only some of the key's operations.
+ * Builds the columns of one key, or explains why its operations are not all reads, writes and replacements of known
+ * values. `nullIsZero` equates absent and 0, and must be passed explicitly if `calls` is only a subset of the key's
+ * operations.
  */
 export function registerColumns(
   calls: readonly Call[],
@@ -141,7 +142,7 @@ export function registerColumns(
     f[n] = op.f;
     a[n] = idOf(op.a);
     b[n] = op.f === CAS ? idOf(op.b) : 0;
-    // Replacing a value by itself changes nothing: it is a read, or nothing if its outcome is unknown.
+    // Replacing a value with itself is equivalent to a read, and can be dropped if it is indeterminate.
     if (op.f === CAS && a[n] === b[n]) {
       if (call.ret === NEVER) continue;
       f[n] = READ;
@@ -154,7 +155,7 @@ export function registerColumns(
   return { n, ...partOf(columns, 0, n), size: ids.values.length, values: ids.values };
 }
 
-/** A call as a register sees it; `f`, `a` and `b` as in `Columns`. */
+/** A call expressed as a register operation. See `Columns` for `f`, `a` and `b`. */
 export interface RegisterOp {
   readonly f: number;
   readonly a: Value;
@@ -162,8 +163,8 @@ export interface RegisterOp {
 }
 
 /**
- * The call as a register sees it; undefined: it has no effect and shows nothing. `Unfit`: it is no read, write or
- * replacement of a known value.
+ * Converts a call to a register operation. Returns undefined if it neither has an effect nor observes anything, and
+ * `Inapplicable` if it cannot be expressed.
  */
 export function registerOp(call: Call): RegisterOp | Unfit | undefined {
   const { invoke, end } = call;
@@ -186,7 +187,7 @@ export function registerOp(call: Call): RegisterOp | Unfit | undefined {
       return addition(value, ok);
     case 'delete':
       if (ok === undefined || ok.result === undefined) return one(WRITE, null);
-      if (ok.result === 1) return { unfit: 'a delete that removed a value it does not name' };
+      if (ok.result === 1) return { unfit: 'a delete that removed an unknown value' };
       return one(READ, null);
     default:
       return { unfit: `an operation "${f}"` };
@@ -198,13 +199,13 @@ function one(f: number, a: Value): RegisterOp {
 }
 
 function addition(value: Value, ok: Call['end']): RegisterOp | Unfit {
-  if (typeof value !== 'number') return { unfit: 'an add of something that is no number' };
-  if (ok === undefined) return { unfit: 'an add with unknown outcome beside other writes' };
-  if (typeof ok.result !== 'number') return { unfit: 'an add that answered with no number' };
+  if (typeof value !== 'number') return { unfit: 'an add with a non-numeric argument' };
+  if (ok === undefined) return { unfit: 'an indeterminate add mixed with other writes' };
+  if (typeof ok.result !== 'number') return { unfit: 'an add with a non-numeric result' };
   return { f: CAS, a: ok.result - value, b: ok.result };
 }
 
-/** Numbers values in the order in which they are first met. */
+/** Assigns IDs to values in order of first appearance. */
 export class Interner {
   readonly values: Value[] = [];
   readonly #plain = new Map<Value, number>();

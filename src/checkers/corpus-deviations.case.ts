@@ -1,4 +1,4 @@
-/** Public histories, by the end of their paths, on which our verdict differs from the listed one, and why. */
+/** Lists the public histories, by path suffix, on which our verdict differs from the published one, and the reasons. */
 import type { Verdict } from './verdict.ts';
 
 export interface Deviation {
@@ -7,11 +7,11 @@ export interface Deviation {
   readonly why: string;
 }
 
-/** Public files that are refused: they are no histories in Jepsen's sense, whatever check is asked for. */
+/** The public files that are rejected under every checker because they are not well-formed Jepsen histories. */
 export const REFUSED: readonly Omit<Deviation, 'valid'>[] = [
   {
     file: 'elle-cli/custom-comments.edn',
-    why: "Written by hand for a checker that folds over the events: process 0 invokes two writes while its read is open, and the read is answered last. A process does one thing at a time; which answer belongs to which invocation would be a guess, and a verdict on a guess could be wrong either way. Knossos' pairing refuses it as well.",
+    why: 'The file was written for a checker that folds over events: process 0 invokes two writes while its read is still open. A process has one open operation at a time, so pairing the completions would be a guess that could make the verdict wrong either way. Knossos rejects it too.',
   },
 ];
 
@@ -19,11 +19,11 @@ export const DEVIATIONS: readonly Deviation[] = [
   {
     file: 'porcupine-etcd/etcd_095.edn',
     valid: 'unknown',
-    why: 'The history is empty: nothing was observed, so nothing could have been wrong. Porcupine and Knossos call it valid.',
+    why: 'The history is empty, so no violation could have been detected. Porcupine and Knossos report it as valid.',
   },
   ...['9', '10'].map((n): Deviation => ({
     file: `knossos/cas-register-good-mongodb-v0-ack-rollback-${n}.edn`,
     valid: 'unknown',
-    why: 'Every operation failed or has an unknown outcome: nothing was observed. Knossos calls it valid.',
+    why: 'Every operation failed or is indeterminate, so nothing was observed. Knossos reports it as valid.',
   })),
 ];

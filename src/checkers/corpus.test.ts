@@ -1,7 +1,6 @@
 /**
- * Public and generated histories with known verdicts, where they are at hand: `HERMES_CORPUS` names the
- * folder, else `../shared/corpus/checkers` beside the checkout. Every history is decided, as the
- * manifest says, save the deviations that are listed with their reasons.
+ * Checks public and generated histories with known verdicts, if they are available in `HERMES_CORPUS` or in
+ * `../shared/corpus/checkers`. Every verdict must match the manifest, except for the listed deviations.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -42,7 +41,7 @@ async function verdictOf({ file, model, keys, init }: Entry): Promise<Verdict> {
   return checkHistory(history, request);
 }
 
-/** What is expected: the manifest's verdict, that of the store that made it, or a listed deviation. */
+/** Returns the expected verdict, from a listed deviation, the manifest or the store that generated the history. */
 function expected({ file, valid, byConstruction }: Entry): Verdict['valid'] | undefined {
   const deviation = DEVIATIONS.find((each) => file.endsWith(each.file));
   if (deviation !== undefined) return deviation.valid;
@@ -50,7 +49,7 @@ function expected({ file, valid, byConstruction }: Entry): Verdict['valid'] | un
   return valid === 'unknown' ? undefined : valid;
 }
 
-describe.skipIf(judged.length === 0)(`corpus of histories (none at ${corpus} otherwise)`, () => {
+describe.skipIf(judged.length === 0)(`history corpus (skipped if ${corpus} is missing)`, () => {
   test.each(judged.map((entry) => [entry.file, entry] as const))('%s', async (_, entry) => {
     const { valid } = await verdictOf(entry);
     const right = expected(entry);
@@ -58,7 +57,7 @@ describe.skipIf(judged.length === 0)(`corpus of histories (none at ${corpus} oth
     else expect(valid).toBe(right);
   });
 
-  test('what is refused is listed, and nothing else is', async () => {
+  test('rejects exactly the listed files', async () => {
     const refused: string[] = [];
     for (const { file } of entries)
       await readHistory(join(corpus, file)).catch((error: unknown) => {

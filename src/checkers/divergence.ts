@@ -1,14 +1,14 @@
 /**
- * Do the replicas agree at the end? After the last fault was healed every key is read on every node (`FinalSample`).
- * Replicas that then hold different values, or the same value under different timestamps, have diverged, whether or
- * not a client saw it.
+ * Checks whether the replicas agree at the end of a run. After the last fault is healed, every key is read on every
+ * node (`FinalSample`). Replicas that hold different values, or the same value with different timestamps, have
+ * diverged, whether or not a client noticed.
  */
 import type { FinalSample } from '../history/event.ts';
 import type { Anomaly } from './verdict.ts';
 
 export interface Divergence {
   readonly anomalies: readonly Anomaly[];
-  /** Keys that a node did not serve at the end. */
+  /** The keys that a node failed to serve at the end. */
   readonly notServed: readonly {
     readonly key: number | string;
     readonly node: string;
@@ -16,7 +16,7 @@ export interface Divergence {
   }[];
 }
 
-/** Compares all nodes that occur in the samples. Only the last sample of a key on a node counts. */
+/** Compares all nodes that appear in the samples. Only the last sample for each key and node counts. */
 export function judgeDivergence(final: readonly FinalSample[]): Divergence {
   const nodes = [...new Set(final.map((s) => s.node))];
   const anomalies: Anomaly[] = [];
@@ -27,7 +27,7 @@ export function judgeDivergence(final: readonly FinalSample[]): Divergence {
     for (const node of nodes) {
       const sample = held.get(node);
       if (sample?.type === 'ok') served.push(sample);
-      else notServed.push({ key, node, why: sample?.error ?? 'it was not asked' });
+      else notServed.push({ key, node, why: sample?.error ?? 'no sample was taken' });
     }
     const anomaly = differing(key, served);
     if (anomaly !== undefined) anomalies.push(anomaly);
@@ -49,11 +49,11 @@ function differing(key: number | string, samples: readonly FinalSample[]): Anoma
     ({ node, value, ts }) =>
       `${node} ${JSON.stringify(value)}${ts === undefined || ts === null ? '' : ` (${ts})`}`,
   );
-  const what = values.size < 2 ? 'the same value under different timestamps' : 'different values';
+  const what = values.size < 2 ? 'the same value with different timestamps' : 'different values';
   return {
     type: 'divergent',
     key,
-    why: `After all faults were healed the replicas hold ${what}: ${each.join(', ')}.`,
+    why: `After all faults were healed, the replicas hold ${what}: ${each.join(', ')}.`,
     operations: [],
     detail: { nodes: held },
   };

@@ -1,4 +1,4 @@
-/** The committed examples: each gives its verdict, and names its anomaly. */
+/** Each example history in the repository must give its expected verdict and anomaly. */
 import { readFileSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -9,8 +9,8 @@ import { checkHistory } from './check.ts';
 const folder = fileURLToPath(new URL('../../histories/examples/', import.meta.url));
 const names = readdirSync(folder).filter((name) => name.endsWith('.jsonl'));
 
-describe('examples of histories', () => {
-  test('there is a valid one, and one for each of at least three planted bugs', () => {
+describe('example histories', () => {
+  test('include a valid history and one for each of at least three injected bugs', () => {
     expect(names).toContain('valid.jsonl');
     expect(names.length).toBeGreaterThan(3);
   });

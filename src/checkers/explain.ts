@@ -1,12 +1,13 @@
-/** A verdict in words, without the history: for the messages of tests. */
+/** Formats a verdict as text, without the history, for use in test failure messages. */
 import type { Verdict } from './verdict.ts';
 
-/** One line, or a paragraph for each anomaly with the events that show it. */
+/** Explains a verdict in one line, or with one paragraph per anomaly that lists the events involved. */
 export function explain(verdict: Verdict): string {
   const { operations, keys, checker } = verdict;
   switch (verdict.valid) {
     case true: {
-      const doubt = verdict.weak === true ? ' (weak: no violation could even be planted)' : '';
+      const doubt =
+        verdict.weak === true ? ' (weak: the self-check could not inject any violation)' : '';
       return `valid: ${operations} operations on ${keys} ${keys === 1 ? 'key' : 'keys'}, ${checker}${doubt}`;
     }
     case 'unknown':

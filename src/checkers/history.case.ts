@@ -1,10 +1,10 @@
-/** Histories written as short lines, for tests. */
+/** Test helpers for writing histories in a compact text format. */
 import type { Value } from '../base/operation.ts';
 import type { FinalSample, History, HistoryEvent, HistoryHeader } from '../history/event.ts';
 
 /**
- * One event per line: `PROCESS invoke|ok|fail|info F [key=K] [VALUE] [result=…] [observed=…]`, values in
- * JSON without spaces. Key 1 unless said.
+ * Parses one event per line: `PROCESS invoke|ok|fail|info F [key=K] [VALUE] [result=…] [observed=…]`. Values are JSON
+ * without spaces, and the key defaults to 1.
  */
 export function eventsOf(text: string): HistoryEvent[] {
   const lines = text
@@ -33,7 +33,7 @@ export function eventsOf(text: string): HistoryEvent[] {
   });
 }
 
-/** The same as a history. */
+/** Like `parseEvents`, but returns a history. */
 export function historyOf(
   text: string,
   header: Partial<HistoryHeader> = {},

@@ -1,6 +1,6 @@
 /**
- * Judges one key of a packed history, and proves a pass by a linearization and by planted violations. Question and
- * outcome are plain data, so that any thread can do the work.
+ * Checks one key of a columnar history, and backs a valid result with a verified linearization and the self-check. The
+ * input and the outcome are plain data, so that any thread can do the work.
  */
 import type { Columns } from './columns.ts';
 import type { Answer } from './linearizability/conflict.ts';
@@ -13,19 +13,19 @@ import type { Reached } from './linearizability/wgl.ts';
 import { judgeZones } from './linearizability/zones.ts';
 import type { Limits } from './verdict.ts';
 
-/** What is asked about a key. */
+/** The options for checking a key. */
 export interface ColumnsAsk {
   readonly algorithm: Exclude<Algorithm, 'wgl'>;
   readonly limits: Limits;
-  /** Build a linearization and verify it. */
+  /** Whether to build and verify a linearization. */
   readonly prove: boolean;
-  /** Plant violations into copies of the key. */
+  /** Whether to run the self-check on the key. */
   readonly plant: boolean;
 }
 
 /**
- * An answer without its linearization, which was already verified. `wrong`: the linearization did not hold. `lost`:
- * the thread that searched ended before it answered; `at` is the last return that it had reported.
+ * The result for a key, without the linearization, which has already been verified. `wrong` means that verification
+ * failed. `lost` means that the search thread died, and `at` is the last position that it reported.
  */
 export interface KeyOutcome extends Pick<KeyAnswer, 'by' | 'widest'> {
   readonly answer:
@@ -38,13 +38,13 @@ export interface KeyOutcome extends Pick<KeyAnswer, 'by' | 'widest'> {
         readonly why: string;
         readonly at?: Reached;
       };
-  /** With more memory the answer might have been a different one. */
+  /** Whether the result might have been different with more memory. */
   readonly short?: true;
-  /** Absent: nothing was planted. */
+  /** The result of the self-check, if it ran. */
   readonly power?: Power;
 }
 
-/** Judges by zones alone; undefined: the key needs the search. */
+/** Checks the key with zones, or returns undefined if it needs a search. */
 export function judgeByZones(columns: Columns, ask: ColumnsAsk): KeyOutcome | undefined {
   if (ask.algorithm === 'frontier') return undefined;
   const answer = judgeZones(columns, ask.prove);
@@ -52,7 +52,7 @@ export function judgeByZones(columns: Columns, ask: ColumnsAsk): KeyOutcome | un
   return proved({ by: 'zones', answer, columns }, ask);
 }
 
-/** Judges by the frontier search. */
+/** Checks the key with the frontier search. */
 export function judgeBySearch(
   columns: Columns,
   { limits, ...ask }: ColumnsAsk,

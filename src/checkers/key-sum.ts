@@ -1,6 +1,6 @@
 /**
- * The verdict on linearizability, from a sum over the keys that were judged. A large history is judged in parts that
- * are then dropped; its verdict comes from the sum of all parts.
+ * Derives the linearizability verdict from a summary of the checked keys. A large history is checked in parts that are
+ * then discarded, so its verdict comes from the combined summaries.
  */
 import type { JudgedBy, KeyAnswer } from './linearizability/judge-key.ts';
 import type { Power } from './linearizability/power.ts';
@@ -11,13 +11,13 @@ import type { Anomaly, Verdict } from './verdict.ts';
 export interface KeySum extends Power {
   operations: number;
   readonly keys: number;
-  /** Keys by the algorithm that judged them. */
+  /** The number of keys that each algorithm checked. */
   readonly by: Map<JudgedBy, number>;
-  /** Most operations that a search had open at once. */
+  /** The largest width that any search reached. */
   widest: number;
   readonly anomalies: Anomaly[];
   readonly undecided: Undecided[];
-  /** See `Judged`. */
+  /** Whether a cas replaced nil, which shows that its key started empty. */
   beganEmpty: boolean;
 }
 
@@ -27,7 +27,7 @@ export function emptySum(operations: number, keys: number): KeySum {
   return { operations, keys, by: new Map(), ...none, ...power };
 }
 
-/** Notes which algorithm judged a key. */
+/** Records which algorithm checked a key. */
 export function countKey(sum: KeySum, { by, widest = 0 }: Pick<KeyAnswer, 'by' | 'widest'>): void {
   sum.by.set(by, (sum.by.get(by) ?? 0) + 1);
   sum.widest = Math.max(sum.widest, widest);
@@ -49,16 +49,16 @@ export function sumOf(x: KeySum, y: KeySum): KeySum {
   };
 }
 
-/** How the history was judged, and what sums do not hold. */
+/** The facts about a check that are not part of the summary. */
 export interface Told {
-  /** Number of completed reads, and of those among them that were taken to say nothing. */
+  /** The number of completed reads, and how many of them were ignored. */
   readonly reads: number;
   readonly silent: number;
-  /** Keys whose replicas were compared at the end. */
+  /** The number of keys whose replicas were compared at the end. */
   readonly sampled: number;
-  /** No violations were to be planted, so a pass without any is not weak. */
+  /** Whether the self-check was disabled, in which case a pass without injected violations is not weak. */
   readonly unplanted: boolean;
-  /** Why the verdict is unknown although every key was decided. */
+  /** A reason for an unknown verdict even though every key was decided. */
   readonly doubt?: Undecided | undefined;
 }
 
@@ -79,7 +79,7 @@ export function verdictOf(sum: KeySum, told: Told): Verdict {
   return { valid: true, ...judged, ...power, ...(weak && { weak }) };
 }
 
-/** The algorithms that judged the keys, in words. `sampled`: keys whose replicas were compared. */
+/** Describes the algorithms that checked the keys. `sampled` is the number of keys whose replicas were compared. */
 function checkerOf({ by, widest }: KeySum, sampled: number): string {
   const keys = (n: number): string => `${n} ${n === 1 ? 'key' : 'keys'}`;
   const each = [...by].map(([algorithm, n]) =>

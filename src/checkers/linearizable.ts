@@ -1,7 +1,7 @@
 /**
- * Is every key linearizable? Splits the history, lets the cheapest algorithm judge each key, and proves the verdict:
- * a pass by a linearization that is verified and by planted violations that are found; a failure by a few operations
- * that a second checker confirms.
+ * Checks whether every key is linearizable, using the cheapest applicable algorithm for each. A valid verdict is backed
+ * by a verified linearization and the self-check, and an invalid one by a few operations that a second checker
+ * confirms.
  */
 import { capital } from '../base/figures.ts';
 import type { Value } from '../base/operation.ts';
@@ -42,43 +42,46 @@ import { type Reading, understood } from './reading.ts';
 import type { Invalid, Limits, UnknownReason, Valid, Verdict } from './verdict.ts';
 
 export interface LinearizableRequest extends Reading {
-  /** A built-in model's name, or a model. Default: that of the header; else chosen by the operations of each key. */
+  /**
+   * A model or the name of a built-in one. Defaults to the header's model, or else is inferred for each key from its
+   * operations.
+   */
   readonly model?: string | Model | undefined;
-  /** Initial value of every key. Default: that of the header; else absent. */
+  /** The initial value of every key. Defaults to the one in the header, or else to absent. */
   readonly initial?: Value | undefined;
   readonly algorithm?: Algorithm | undefined;
-  /** Counted per key. */
+  /** The search limits, which apply per key. */
   readonly limits?: Limits | undefined;
-  /** Let the brute force judge each small key a second time. */
+  /** Whether to recheck each small key by brute force. */
   readonly verify?: boolean | undefined;
-  /** Only the verdict: no linearizations, no planted violations, no shrinking of invalid histories. */
+  /** Whether to skip linearizations, the self-check and the shrinking of invalid histories. */
   readonly verdictOnly?: boolean | undefined;
-  /** Called after each key, and now and then while a key is searched. */
+  /** Called after each key, and periodically during a search. */
   readonly onProgress?: ((progress: CheckProgress) => void) | undefined;
 }
 
-/** The brute force judges only keys of up to this many operations. */
+/** The maximum number of operations on a key that brute force rechecks. */
 const VERIFY_MAX = 12;
 
-/** How far a check has come. */
+/** The progress of a check. */
 export interface CheckProgress {
-  /** Keys that are done, out of `of`. */
+  /** The number of keys checked, out of `of`. */
   readonly done: number;
   readonly of: number;
-  /** Share of the file that was read, from 0 to 1; absent: all. */
+  /** The fraction of the file read so far. It is absent once reading is complete. */
   readonly read?: number;
-  /** The line at which reading into columns was given up: all events are kept as objects. */
+  /** The line at which the columnar reader gave up, after which all events are kept as objects. */
   readonly oddLine?: number | undefined;
-  /** The key that is being searched; absent: between keys. */
+  /** The key that is being searched, if any. */
   readonly key?: KeyName;
-  /** Event of the operation whose return the search has not passed yet, and how many operations are open there. */
+  /** The event index of the operation that the search is stuck at, and the number of concurrent operations there. */
   readonly event?: number;
   readonly width?: number;
-  /** The verdict so far, once something is wrong: it stays invalid. */
+  /** The verdict so far, once an anomaly has been found. It will remain invalid. */
   readonly found?: Invalid;
 }
 
-/** Judges all keys. Does not throw for a history that a reader accepted, save what a user's model throws. */
+/** Checks all keys. For a history that a reader accepted, this throws only if a custom model does. */
 export function judgeLinearizable(history: History, request: LinearizableRequest = {}): Verdict {
   const judge = new Judge(history, request);
   judge.judgeAll();
@@ -88,7 +91,7 @@ export function judgeLinearizable(history: History, request: LinearizableRequest
 class Judge {
   readonly #request: LinearizableRequest;
   readonly #initial: Value;
-  /** The name of a model, or a model. */
+  /** A model or the name of a built-in one. */
   readonly #model: string | Model<unknown> | undefined;
   readonly #parts: readonly KeyCalls[];
   readonly #sum: KeySum;
@@ -127,7 +130,7 @@ class Judge {
       reads: this.#reads,
       silent: this.#silent,
       sampled: 0,
-      // Nothing can be planted where a model of the user's judges.
+      // The self-check cannot inject violations for a custom model.
       unplanted: verdictOnly || typeof this.#model === 'object',
       doubt: this.#vacuous(),
     };
@@ -135,7 +138,7 @@ class Judge {
     if (found.valid !== true || verdictOnly) return found;
     const power = measurePower(this.#passed);
     if (power.found < power.planted) {
-      const why = `Of ${power.planted} violations planted into copies of the history the checker found only ${power.found}: its verdict is worth nothing. This is a bug in the checker.`;
+      const why = `The self-check detected only ${power.found} of the ${power.planted} violations injected into copies of the history, so the verdict cannot be trusted. This is a bug in the checker.`;
       return verdictOf(this.#sum, { ...told, doubt: { reason: 'crashed-check', why } });
     }
     const passed = verdictOf({ ...this.#sum, ...power }, told) as Valid;
@@ -164,7 +167,7 @@ class Judge {
           this.#sum.anomalies.push(anomalyOf(key, question, judged, answer.conflict));
         return;
       case 'not-applicable': {
-        const why = `${keyName(key)} cannot be judged by zones: ${answer.why}.`;
+        const why = `${keyName(key)} cannot be checked with zones: ${answer.why}.`;
         this.#unknown(key, 'not-applicable', why);
         return;
       }
@@ -183,7 +186,7 @@ class Judge {
       const holds = quick !== undefined && verifyLinearization(calls, order, quick) === undefined;
       const wrong = holds ? undefined : verifyLinearization(calls, order, model);
       if (wrong !== undefined) {
-        const why = `The linearization of ${keyName(key)} does not hold: ${wrong}. This is a bug in the checker.`;
+        const why = `The linearization of ${keyName(key)} failed verification: ${wrong}. This is a bug in the checker.`;
         this.#unknown(key, 'crashed-check', why);
         return;
       }
@@ -194,7 +197,7 @@ class Judge {
     this.#bruteForceAgrees(key, question, true);
   }
 
-  /** With `--verify`, the brute force judges small keys too; if it disagrees the key is undecided. */
+  /** With `--verify`, rechecks a small key by brute force and marks it as undecided if the results differ. */
   #bruteForceAgrees(key: KeyName, { calls, model }: KeyQuestion, valid: boolean): boolean {
     if (this.#request.verify !== true || calls.length > VERIFY_MAX) return true;
     if (bruteForce(calls, model) === valid) return true;
@@ -203,7 +206,7 @@ class Judge {
     return false;
   }
 
-  /** What is to be judged of a key, or a sentence on why no model fits it. */
+  /** Builds the task for a key, or returns a sentence that explains why no model applies. */
   #question(key: KeyName, calls: readonly Call[], done: number): KeyQuestion | string {
     const { algorithm = 'auto', limits = {}, onProgress, verdictOnly } = this.#request;
     const onReached =
@@ -215,7 +218,7 @@ class Judge {
     const common = { calls, initial: this.#initial, algorithm, limits, onReached, verdictOnly };
     const given = this.#model;
     if (typeof given === 'object') return { ...common, kind: undefined, model: given };
-    if (given !== undefined && !isModelName(given)) return `There is no model "${given}".`;
+    if (given !== undefined && !isModelName(given)) return `Unknown model "${given}".`;
     const found = objectKind(calls, given);
     if ('unfit' in found) return `${capital(found.unfit)}.`;
     const { kind } = found;
@@ -226,22 +229,25 @@ class Judge {
     this.#sum.undecided.push({ key, reason, why });
   }
 
-  /** Why nothing could have been wrong. */
+  /** Explains why the history could not have exhibited a violation, if that is so. */
   #vacuous(): Undecided | undefined {
     const { operations } = this.#sum;
     if (this.#observed || (typeof this.#model === 'object' && operations > 0)) return undefined;
     const saw = this.#sum.beganEmpty
-      ? 'saw more than nil, with which its key may have begun'
-      : 'told what it saw';
+      ? 'observed anything but nil, which may be the initial value'
+      : 'observed a value';
     const why =
       operations === 0
-        ? 'The history holds no operation.'
-        : `No operation (of ${operations}) ${saw}, so nothing could have been wrong.`;
+        ? 'The history contains no operations.'
+        : `None of the ${operations} operations ${saw}, so no violation could have been detected.`;
     return { reason: 'nothing-to-check', why };
   }
 }
 
-/** The parts of a history by a user's model; one part, if the model does not assign every operation to one. */
+/**
+ * Partitions a history with a custom model. The history stays whole unless the model assigns every operation to a
+ * partition.
+ */
 function partsOf(events: readonly HistoryEvent[], model: Model<unknown>): KeyCalls[] {
   const part = (invoke: HistoryEvent): string | undefined =>
     model.partition?.(opOf({ invoke, end: undefined, call: 0, ret: 0 }));

@@ -1,5 +1,6 @@
 /**
- * Histories too large for an oracle: what must not change, must not get worse, or must get worse.
+ * Metamorphic tests for histories that are too large for an oracle. Each transformation has a known effect on the
+ * verdict.
  */
 import { describe, expect, test } from 'vitest';
 import { type Random, random } from '../base/random.ts';
@@ -26,7 +27,7 @@ function verdictOf(events: readonly HistoryEvent[], family: Family): Verdict['va
   return judgeLinearizable(history).valid;
 }
 
-/** Larger histories, half of them linearizable by making. */
+/** Yields larger histories, half of which are linearizable by construction. */
 function* cases(label: string): Iterable<[HistoryEvent[], Family, Random, Verdict['valid']]> {
   for (const family of FAMILIES)
     for (let i = 0; i < 40; i++) {
@@ -37,7 +38,7 @@ function* cases(label: string): Iterable<[HistoryEvent[], Family, Random, Verdic
     }
 }
 
-/** Swaps neighbours at which `may` holds, as often as it is asked to. */
+/** Repeatedly swaps adjacent events for which `may` holds. */
 function swapped(
   events: readonly HistoryEvent[],
   r: Random,
@@ -55,15 +56,15 @@ function swapped(
 
 const isCall = (e: HistoryEvent): boolean => e.type === 'invoke';
 
-describe('nothing changes', () => {
-  test('when neighbouring calls, or neighbouring returns, change places', () => {
+describe('the verdict is unchanged', () => {
+  test('when adjacent invocations or adjacent returns are swapped', () => {
     for (const [events, family, r, before] of cases('neighbours')) {
       const after = swapped(events, r, 200, (a, b) => isCall(a) === isCall(b));
       expect(verdictOf(after, family)).toBe(before);
     }
   });
 
-  test('when values, keys and processes get other names', () => {
+  test('when values, keys and processes are renamed', () => {
     for (const [events, , , before] of cases('names')) {
       const family = { ...registerFamily(0), initial: null };
       if (events.some((e) => !['read', 'write', 'cas', 'getset'].includes(e.f))) continue;
@@ -84,7 +85,7 @@ describe('nothing changes', () => {
     }
   });
 
-  test('when the same happens to another key too', () => {
+  test('when the history is duplicated on another key', () => {
     for (const [events, family, , before] of cases('twice')) {
       const twin = events.map((e) => ({ ...e, key: 2, process: `twin ${e.process}` }));
       const both = events.flatMap((e, i) => [e, twin[i] as HistoryEvent]);
@@ -93,8 +94,8 @@ describe('nothing changes', () => {
   });
 });
 
-describe('what is linearizable stays so', () => {
-  test('in every prefix: what a run that was killed leaves is sound', () => {
+describe('a linearizable history stays linearizable', () => {
+  test('in every prefix, so the history of a killed run is still valid', () => {
     for (const [events, family, r, before] of cases('prefix')) {
       if (before !== true) continue;
       for (let k = 0; k < 4; k++)
@@ -102,7 +103,7 @@ describe('what is linearizable stays so', () => {
     }
   });
 
-  test('when calls come earlier and returns later', () => {
+  test('when invocations move earlier and returns move later', () => {
     for (const [events, family, r, before] of cases('wider')) {
       if (before !== true) continue;
       const after = swapped(events, r, 200, (a, b) => !isCall(a) && isCall(b));
@@ -110,7 +111,7 @@ describe('what is linearizable stays so', () => {
     }
   });
 
-  test('when a read is dropped, an outcome forgotten, a write added of which nobody knows', () => {
+  test('when a read is dropped, an outcome becomes indeterminate or an indeterminate write is added', () => {
     for (const [events, family, r, before] of cases('weaker')) {
       if (before !== true) continue;
       const ends = events.filter((e) => !isCall(e) && e.type === 'ok');
@@ -121,7 +122,7 @@ describe('what is linearizable stays so', () => {
       const weaker = events
         .filter((e) => end.f !== 'read' || (e !== end && e !== call))
         .map((e) => (e === end ? { ...e, type: 'info' as const } : e));
-      // A process whose outcome is unknown is retired: what it did later, another one did.
+      // A process is retired after an indeterminate operation, so a new process takes over its later operations.
       const heir = weaker.map((e) =>
         e.process === end.process && e.index > end.index ? { ...e, process: 'heir' } : e,
       );
@@ -130,7 +131,7 @@ describe('what is linearizable stays so', () => {
   });
 });
 
-test('narrower intervals never make it linearizable', () => {
+test('narrowing intervals never makes an invalid history linearizable', () => {
   let checked = 0;
   for (const [events, family, r, before] of cases('narrower')) {
     if (before !== false) continue;

@@ -6,11 +6,11 @@ import { judgeByOwn } from './own-code.ts';
 
 const history = historyOf('0 invoke write 1\n0 ok write 1\n1 invoke read\n1 ok read 1');
 
-describe('a checker of the user’s', () => {
+describe('a custom checker', () => {
   const judge = (check: () => unknown) =>
     judgeByOwn({ name: 'mine', check } as unknown as Checker, history);
 
-  test('says one of three things; what it leaves out is filled in', () => {
+  test('returns one of three verdicts, with missing fields filled in', () => {
     expect(judge(() => ({ valid: true }))).toMatchObject({
       valid: true,
       checker: 'mine',
@@ -46,19 +46,19 @@ describe('a checker of the user’s', () => {
       },
       'must not be async',
     ],
-    ['answers with nothing', () => undefined, 'answered with undefined'],
-    ['answers with a word', () => 'valid', 'answered with valid'],
-    ['answers with yes', () => ({ valid: 'yes' }), 'valid: "yes"'],
-    ['answers with 1', () => ({ valid: 1 }), 'valid: 1'],
-    ['forgets the answer', () => ({ anomalies: [] }), 'valid: undefined'],
-  ])('that %s decides nothing', (_, check, why) => {
+    ['returns nothing', () => undefined, 'returned undefined'],
+    ['returns a string', () => 'valid', 'returned valid'],
+    ['returns valid: yes', () => ({ valid: 'yes' }), 'valid: "yes"'],
+    ['returns valid: 1', () => ({ valid: 1 }), 'valid: 1'],
+    ['omits valid', () => ({ anomalies: [] }), 'valid: undefined'],
+  ])('yields unknown if it %s', (_, check, why) => {
     const verdict = judge(check);
     expect(verdict).toMatchObject({ valid: 'unknown', reason: 'crashed-check' });
     expect(verdict.valid === 'unknown' && verdict.why).toContain(why);
   });
 
-  test('that says invalid is believed, however badly it says why', () => {
-    const anomaly = { type: 'mine', why: 'The checker mine gives no reason.', operations: [] };
+  test('yields invalid even if its explanation is malformed', () => {
+    const anomaly = { type: 'mine', why: 'The checker mine gave no reason.', operations: [] };
     for (const anomalies of [undefined, [], 'all', [null]])
       expect(judge(() => ({ valid: false, anomalies }))).toMatchObject({
         valid: false,
@@ -70,7 +70,7 @@ describe('a checker of the user’s', () => {
   });
 });
 
-describe('a model of the user’s', () => {
+describe('a custom model', () => {
   const model: Model<number | null> = {
     name: 'mine',
     init: null,
@@ -84,7 +84,7 @@ describe('a model of the user’s', () => {
   };
   const judge = (more: object) => checkLinearizable(history, { ...model, ...more } as Model);
 
-  test('judges; one with methods of a class too', () => {
+  test('checks a history, including when it is a class instance', () => {
     expect(judge({}).valid).toBe(true);
     class Register implements Model<number | null> {
       readonly name = 'class';
@@ -110,17 +110,13 @@ describe('a model of the user’s', () => {
       },
       'oh',
     ],
-    ['has no step()', { step: undefined }, 'no function step()'],
-    ['has no key()', { key: undefined }, 'no function key()'],
+    ['has no step()', { step: undefined }, 'no step() function'],
+    ['has no key()', { key: undefined }, 'no key() function'],
     ['is async', { step: async () => 1 }, 'must not be async'],
-    [
-      'tells no states apart',
-      { key: () => undefined },
-      'key() of the model mine answered with undefined',
-    ],
-    ['has objects as keys', { key: () => ({}) }, 'by a string or a number'],
-    ['has no number as a key', { key: () => Number.NaN }, 'answered with NaN'],
-  ])('that %s decides nothing', (_, more, why) => {
+    ['returns no key', { key: () => undefined }, 'key() of the model mine returned undefined'],
+    ['has objects as keys', { key: () => ({}) }, 'a string or number that identifies the state'],
+    ['returns NaN as a key', { key: () => Number.NaN }, 'returned NaN'],
+  ])('yields unknown if it %s', (_, more, why) => {
     const verdict = judge(more);
     expect(verdict).toMatchObject({ valid: 'unknown', reason: 'crashed-check' });
     expect(verdict.valid === 'unknown' && verdict.why).toContain(why);

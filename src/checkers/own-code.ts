@@ -1,12 +1,12 @@
 /**
- * Runs models and checkers written by users. Whatever they do there is a verdict: if one throws, or returns something
- * that cannot be an answer, the verdict is unknown, never valid.
+ * Runs custom models and checkers defensively. If one throws or returns a malformed result, the verdict is unknown,
+ * never valid.
  */
 import type { History } from '../history/event.ts';
 import type { Checker, Model } from './checker.ts';
 import type { Anomaly, Judged, Limits, Unknown, Verdict } from './verdict.ts';
 
-/** Judges by a user's checker, and fills in its name and the fields that it leaves out. Never throws. */
+/** Runs a custom checker and fills in its name and any missing fields. Never throws. */
 export function judgeByOwn(checker: Checker, history: History, limits?: Limits): Verdict {
   const { name } = checker;
   const operations = history.events.filter(({ type }) => type === 'invoke').length;
@@ -15,7 +15,9 @@ export function judgeByOwn(checker: Checker, history: History, limits?: Limits):
     checker: name,
     operations,
     keys,
-    properties: [{ name, valid, demands: 'what this checker of your own demands', figures: {} }],
+    properties: [
+      { name, valid, demands: 'the property that this custom checker defines', figures: {} },
+    ],
     onlyProperties: true,
   });
   const broken = (why: string): Unknown => ({
@@ -32,10 +34,10 @@ export function judgeByOwn(checker: Checker, history: History, limits?: Limits):
   }
   if (answer instanceof Promise) {
     answer.catch(() => {});
-    return broken('answered with a promise: check() must not be async');
+    return broken('returned a promise: check() must not be async');
   }
   if (typeof answer !== 'object' || answer === null)
-    return broken(`answered with ${String(answer)} instead of { valid: … }`);
+    return broken(`returned ${String(answer)} instead of { valid: … }`);
   const { valid, anomalies, why } = answer as Readonly<Record<string, unknown>>;
   switch (valid) {
     case true:
@@ -49,38 +51,36 @@ export function judgeByOwn(checker: Checker, history: History, limits?: Limits):
       };
     }
     case 'unknown': {
-      const said = typeof why === 'string' ? why : 'It does not say why.';
+      const said = typeof why === 'string' ? why : 'No reason was given.';
       return { ...judged(valid), valid, reason: 'not-applicable', why: `${name}: ${said}` };
     }
     default:
-      return broken(
-        `answered with valid: ${JSON.stringify(valid)}; it must be true, false or "unknown"`,
-      );
+      return broken(`returned valid: ${JSON.stringify(valid)}; expected true, false or "unknown"`);
   }
 }
 
-/** The anomaly that a user's checker reported; fields that are missing or of a wrong type are filled in. */
+/** Normalizes an anomaly from a custom checker, filling in fields that are missing or have the wrong type. */
 function anomalyOf(said: unknown, name: string): Anomaly {
   const { type, why, operations, key, ...rest } = (said ?? {}) as Readonly<Record<string, unknown>>;
   const indices = Array.isArray(operations) ? operations.filter(Number.isSafeInteger) : [];
   return {
     ...(rest as Partial<Anomaly>),
     type: typeof type === 'string' ? type : name,
-    why: typeof why === 'string' ? why : `The checker ${name} gives no reason.`,
+    why: typeof why === 'string' ? why : `The checker ${name} gave no reason.`,
     operations: indices as number[],
     ...((typeof key === 'number' || typeof key === 'string') && { key }),
   };
 }
 
-/** The same model; it throws a `TypeError` where an answer of the user's functions is not valid. */
+/** Wraps a custom model so that it throws a `TypeError` if one of its functions returns an invalid result. */
 export function guarded<S>(model: Model<S>): Model<S> {
   const name = String(model.name);
   for (const part of ['step', 'key'] as const)
     if (typeof model[part] !== 'function')
-      throw new TypeError(`the model ${name} has no function ${part}()`);
+      throw new TypeError(`the model ${name} has no ${part}() function`);
   return {
     ...model,
-    // Called as methods, since they may use `this`.
+    // Call these as methods, because they may use `this`.
     ...(model.partition && { partition: (op) => model.partition?.(op) }),
     ...(model.traits && { traits: (op, result) => model.traits?.(op, result) ?? {} }),
     ...(model.viable && { viable: (s, op, result) => model.viable?.(s, op, result) ?? true }),
@@ -96,7 +96,7 @@ export function guarded<S>(model: Model<S>): Model<S> {
       const key: unknown = model.key(s);
       if (typeof key === 'string' || (typeof key === 'number' && !Number.isNaN(key))) return key;
       throw new TypeError(
-        `key() of the model ${name} answered with ${String(key)}: it must tell states apart by a string or a number`,
+        `key() of the model ${name} returned ${String(key)}: expected a string or number that identifies the state`,
       );
     },
   };

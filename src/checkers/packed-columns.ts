@@ -1,6 +1,6 @@
 /**
- * The columns of each key of a packed history, without an object per operation. The usual reads, writes and
- * replacements are translated here, all other operations by `columns.ts`, as for the ordinary check.
+ * Builds the columns for each key of a columnar history without allocating an object per operation. Common reads,
+ * writes and replacements are translated here, and the rest by `columns.ts`, as in the general checker.
  */
 import type { Value } from '../base/operation.ts';
 import type { HistoryEvent } from '../history/event.ts';
@@ -25,28 +25,28 @@ import type { Call, KeyName } from './calls.ts';
 import { CAS, type Columns, READ, WRITE, isUnfit, partOf, registerOp, roomFor } from './columns.ts';
 import { type Reading, understood } from './reading.ts';
 
-/** One key: its columns (`row` is the number of the operation in the packed history). */
+/** The columns of one key, in which `row` is the operation's index in the columnar history. */
 export interface PackedKey {
   readonly key: KeyName;
   readonly columns: Columns;
-  /** Number of operations invoked, including those that say nothing. */
+  /** The number of operations invoked, including those that are ignored. */
   readonly operations: number;
-  /** Rows of operations that failed or say nothing. */
+  /** The rows of operations that failed or are ignored. */
   readonly failed: Int32Array;
-  /** Event number of the invocation of each row of the history, those of other keys included. */
+  /** The event index of the invocation of every row in the history, including those of other keys. */
   readonly event: Int32Array;
-  /** Name of the operation of a row. */
+  /** Returns the operation name of a row. */
   nameOf(row: number): string;
 }
 
-/** Operations that are understood; a history with any other goes to the ordinary check. */
+/** The supported operations. A history with any other needs the general checker. */
 export const REGISTER_OPERATIONS = ['read', 'write', 'cas', 'getset', 'delete'];
-/** Indices in `REGISTER_OPERATIONS`. */
+/** Indices into `REGISTER_OPERATIONS`. */
 const [F_READ, F_WRITE, F_CAS] = [0, 1, 2];
 
 /**
- * Splits a history by key; undefined: it holds something that is no read, write or known replacement. `last`: its
- * operations are not needed afterwards, and their memory is freed.
+ * Splits a history by key, or returns undefined if it has an operation that is not a read, write or known replacement.
+ * If `consume` is set, the history's operations are freed.
  */
 export function packedColumns(
   history: PackedHistory,
@@ -59,18 +59,18 @@ export function packedColumns(
 }
 
 /**
- * Takes the operations in the order of the file and appends each to the part of the columns that belongs to its key,
- * so that memory is read once and in order; then numbers the values of each key.
+ * Distributes the operations to their keys' ranges of the columns in one sequential pass, and then numbers the values
+ * of each key.
  */
 class Splitter {
   readonly #h: PackedHistory;
   readonly #reading: Reading;
-  /** Per word: its index in `REGISTER_OPERATIONS`. */
+  /** The index in `REGISTER_OPERATIONS` of each operation name. */
   readonly #code: Uint8Array;
-  /** The columns of all keys, one key after the other; at first with the value ids of the history. */
+  /** The concatenated columns of all keys. They initially hold the history's value IDs. */
   readonly #all: ReturnType<typeof roomFor>;
   readonly #event: Int32Array;
-  /** Per row: index of its operation's name among the words. */
+  /** The operation name ID of each row. */
   readonly #word: Uint8Array;
 
   constructor(history: PackedHistory, reading: Reading) {
@@ -109,9 +109,9 @@ class Splitter {
   }
 
   /**
-   * Appends the operations of a piece to the parts of their keys; those that failed are filled in from the end of the
-   * part. False: one fits no register. One loop over plain arrays, since it runs over millions of operations before
-   * the compiler has had time to optimize anything finer.
+   * Appends the operations in a chunk to their keys' ranges, filling in failed ones from the end of each range. Returns
+   * false for an unsupported operation. This is a single loop over plain arrays, because it processes millions of
+   * operations before the JIT could optimize anything more structured.
    */
   #place(ops: Int32Array, first: number, ends: Int32Array, backs: Int32Array): boolean {
     const [code, event, word] = [this.#code, this.#event, this.#word];
@@ -152,7 +152,10 @@ class Splitter {
     return true;
   }
 
-  /** As `#place`, for one operation of a rare kind. False: it says nothing; undefined: it fits no register. */
+  /**
+   * The slow path of `#distribute` for one uncommon operation. Returns false if it is ignored and undefined if it is
+   * unsupported.
+   */
   #placeOther(ops: Int32Array, at: number, place: number): boolean | undefined {
     const [call] = understood([callOf(ops, at, this.#h)], this.#reading).calls;
     const op = call && registerOp(call);
@@ -161,7 +164,7 @@ class Splitter {
     const { values } = this.#h;
     const a = values.id(op.a);
     const b = values.id(op.b);
-    // Replacing a value by itself changes nothing: it is a read, or nothing if its outcome is unknown.
+    // Replacing a value with itself is equivalent to a read, and can be dropped if it is indeterminate.
     if (op.f === CAS && a === b && ops[at + RET] === NEVER_RETURNED) return false;
     this.#all.f[place] = op.f === CAS && a === b ? READ : op.f;
     this.#all.a[place] = a;
@@ -192,7 +195,7 @@ class Splitter {
 
 const TYPES = ['info', 'ok', 'fail', 'info'] as const;
 
-/** An operation in the form in which the ordinary check has it. */
+/** Converts an operation to the general checker's representation. */
 function callOf(ops: Int32Array, at: number, { words, values }: PackedHistory): Call {
   const kind = ops[at + KIND] as number;
   const f = words[kind >> 2] as string;
@@ -220,21 +223,21 @@ function greatest(column: Int32Array): number {
   return most;
 }
 
-/** Gives the values of a key dense ids, for one key after the other. */
+/** Assigns dense IDs to the values of one key at a time. */
 class Ids {
   readonly #values: Values;
-  /** The values of each key by their ids, one key after the other. */
+  /** The values of each key, indexed by ID and concatenated across keys. */
   readonly #met: Int32Array;
-  /** Hash table: index in `met` of a value. Entries below `from` are left from earlier keys and count as free. */
+  /** A hash table of indices into `#distinct`. Entries below `#from` belong to earlier keys and count as empty. */
   readonly #table: Int32Array;
-  /** The table has an entry for each value from `least` on (`factor` 1), or values are hashed into it. */
+  /** If `#factor` is 1, the table is indexed directly by value minus `#least`. Otherwise, values are hashed. */
   readonly #least: number;
   readonly #factor: number;
   readonly #shift: number;
   #from = 1;
   #end = 1;
 
-  /** `greatest`: the largest whole number among the values. */
+  /** `greatest` is the largest integer among the values. */
   constructor({ values, n, keys, perKey }: PackedHistory, greatest: number) {
     this.#values = values;
     this.#met = new Int32Array(2 * n + keys.length + 2);
@@ -248,7 +251,7 @@ class Ids {
     this.#table = new Int32Array(own ? range : 2 ** bits);
   }
 
-  /** Begins the next key; this value gets id 0. */
+  /** Starts the next key, assigning ID 0 to its initial value. */
   begin(initial: number): void {
     this.#from = this.#end;
     this.of(initial);
@@ -268,7 +271,7 @@ class Ids {
     return this.#end++ - from;
   }
 
-  /** The number of values of this key, and a function that lists them. */
+  /** Returns the number of values of the current key and a function that lists them. */
   end(): { readonly size: number; readonly values: () => Value[] } {
     const met = this.#met.subarray(this.#from, this.#end);
     return { size: met.length, values: () => Array.from(met, (value) => this.#values.of(value)) };

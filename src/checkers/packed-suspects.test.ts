@@ -1,4 +1,7 @@
-/** Some values of a register are a history by themselves: valid if the whole is, and mostly enough to show why it is not. */
+/**
+ * The operations on a subset of a register's values form a history that is valid if the whole is, and that usually
+ * suffices to show a violation.
+ */
 import { expect, test } from 'vitest';
 import { cases } from '../base/cases.case.ts';
 import { random } from '../base/random.ts';
@@ -12,7 +15,7 @@ import { randomEvents, registerFamily } from './random-history.case.ts';
 
 const FAMILIES = [registerFamily(0), registerFamily(3)];
 
-/** The operations with these event numbers. */
+/** Selects the operations with the given event indices. */
 function some({ header, events }: History, wanted: ReadonlySet<number>): History {
   const open = new Set<HistoryEvent['process']>();
   const kept = events.filter((event) => {
@@ -25,13 +28,13 @@ function some({ header, events }: History, wanted: ReadonlySet<number>): History
 
 function pack({ header, events }: History) {
   const packed = packText([header, ...events].map((line) => `${JSON.stringify(line)}\n`).join(''));
-  if (packed === undefined) throw new Error('not packed');
+  if (packed === undefined) throw new Error('the columnar reader declined');
   return packed;
 }
 
 const COUNT = cases(300);
 
-test.each(FAMILIES)('a valid $name stays valid in whatever values are left', (family) => {
+test.each(FAMILIES)('keeps a valid $name valid for any subset of its values', (family) => {
   let looked = 0;
   for (let i = 0; i < COUNT; i++) {
     const r = random(`suspects/${family.name}/${i}`);
@@ -55,7 +58,7 @@ test.each(FAMILIES)('a valid $name stays valid in whatever values are left', (fa
   expect(looked).toBeGreaterThan((COUNT * 2) / 15);
 });
 
-test.each(FAMILIES)('what a large invalid $name names is mostly invalid by itself', (family) => {
+test.each(FAMILIES)('usually selects an invalid subset of a large invalid $name', (family) => {
   const seen = { invalid: 0, shown: 0 };
   for (let i = 0; i < COUNT; i++) {
     const r = random(`named/${family.name}/${i}`);

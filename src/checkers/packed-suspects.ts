@@ -1,19 +1,22 @@
 /**
- * Picks the few operations of a large register that are enough to show again that no order exists.
+ * Selects a few operations from a large register history that should suffice to reproduce a violation.
  *
- * They are all that write or see one of some values. If the whole history had an order, these operations would have
- * one too: the last write before each of their reads is among them. A replacement also sees the value that it
- * replaced, so that value is included. A failed cas, which only says which value was not there, is left out. That
- * these operations have no order is not certain: the caller has to judge them again.
+ * It selects all operations that write or observe one of a set of values. If the whole history were linearizable, so
+ * would this subset be, because it contains the last write before each of its reads. A replacement also observes the
+ * value that it replaces, so that value is added to the set. A failed cas, which only reveals which value was not
+ * present, is omitted. The subset is not guaranteed to be invalid, so the caller must recheck it.
  */
 import { CAS, type Columns, NOT } from './columns.ts';
 
-/** Replaced values are followed back for this many rounds; after that it is a chain through the whole history. */
+/**
+ * The maximum number of rounds for following replaced values. Beyond that, the chain is assumed to span the whole
+ * history.
+ */
 const ROUNDS_MAX = 50;
 
 /**
- * Rows of the operations on the values of the given rows, in the order of their calls. Undefined: there are more than
- * `limit`, or the replaced values lead through too much of the history.
+ * Returns the rows of all operations on the values of `rows`, in invocation order. Returns undefined if there are more
+ * than `limit`, or if the chain of replaced values is too long.
  */
 export function suspectRows(
   columns: Columns,
@@ -38,11 +41,11 @@ export function suspectRows(
   return found;
 }
 
-/** Adds the values that were replaced by these values, and so on. */
+/** Extends the set with the values that its members replaced, transitively. */
 function close({ n, f, a, b }: Columns, values: Uint8Array): boolean {
   for (let round = 0; round < ROUNDS_MAX; round++) {
     let more = false;
-    // Backwards: a value is mostly written before it is replaced, so one round follows many replacements.
+    // Scan backward, because a value is usually written before it is replaced, so one round follows many replacements.
     for (let i = n - 1; i >= 0; i--) {
       if (f[i] !== CAS || values[b[i] as number] === 0 || values[a[i] as number] === 1) continue;
       values[a[i] as number] = 1;

@@ -1,20 +1,20 @@
 /**
- * Small random histories for the tests of the checkers: half of them really run on an object (so
- * that many are linearizable), some corrupted afterwards in one place.
+ * Generates small random histories for testing the checkers. Half are run on a real object, so that many are
+ * linearizable, and some are then corrupted in one place.
  */
 import type { Op, Outcome, Value } from '../base/operation.ts';
 import type { Random } from '../base/random.ts';
 import type { HistoryEvent } from '../history/event.ts';
 
-/** What is run: the object, and how its clients behave. */
+/** A family of histories, defined by an object and the behavior of its clients. */
 export interface Family {
   readonly name: string;
   readonly initial: Value;
-  /** An operation that a client asks for. `n` counts up: for values that are written once. */
+  /** Generates a client's next operation. `n` increases, so it can be used for unique values. */
   op(r: Random, n: number): Op;
-  /** What the real object does. */
+  /** Applies an operation to the correct object. */
   apply(state: Value, op: Op): { state: Value; outcome: Outcome };
-  /** What a liar answers. */
+  /** Generates an arbitrary, possibly wrong outcome. */
   lie(r: Random, op: Op, n: number): Outcome;
 }
 
@@ -22,7 +22,7 @@ export interface Shape {
   readonly operationsMin?: number;
   readonly operationsMax?: number;
   readonly processesMax?: number;
-  /** Always really run, never corrupted: linearizable. */
+  /** Whether to always run on the real object without corruption, which makes the history linearizable. */
   readonly sound?: boolean;
 }
 
@@ -31,7 +31,7 @@ interface Running {
   outcome: Outcome | undefined;
 }
 
-/** Events of one key, 2 to 9 operations, up to 5 processes, 0 to 40 % without a known outcome. */
+/** Generates the events of one key, with 2 to 9 operations, up to 5 processes and up to 40% indeterminate outcomes. */
 export function randomEvents(r: Random, family: Family, shape: Shape = {}): HistoryEvent[] {
   const operations = r.between(shape.operationsMin ?? 2, shape.operationsMax ?? 9);
   const processes = r.between(1, shape.processesMax ?? 5);
@@ -88,7 +88,7 @@ export function randomEvents(r: Random, family: Family, shape: Shape = {}): Hist
   return events;
 }
 
-/** Another answer to one operation, or two events of different processes in the other order. */
+/** Changes one operation's result, or swaps two events of different processes. */
 function corrupt(r: Random, events: HistoryEvent[], family: Family, n: number): void {
   const i = r.below(events.length);
   const event = events[i] as HistoryEvent;
@@ -108,7 +108,7 @@ const ok = (value: Value, result?: Value): Outcome =>
   result === undefined ? { type: 'ok', value } : { type: 'ok', value, result };
 const op = (f: string, value: Value = null): Op => ({ f, key: 1, value });
 
-/** A register. `values`: how many different ones; 0: each write brings a new one. */
+/** A register with `values` distinct values, or unique values if it is 0. */
 export function registerFamily(values: number, initial: Value = null): Family {
   const fresh = (r: Random, n: number): Value => (values === 0 ? n : r.between(1, values));
   const known = (r: Random, n: number): Value => {
@@ -147,7 +147,7 @@ export function registerFamily(values: number, initial: Value = null): Family {
   };
 }
 
-/** A register whose values are written once each, and to which 1 or 2 is added too. */
+/** A register with unique writes that also receives adds of 1 or 2. */
 export function mixedFamily(initial: Value): Family {
   const register = registerFamily(0, initial);
   return {
@@ -177,7 +177,7 @@ export function mixedFamily(initial: Value): Family {
   };
 }
 
-/** A counter of one step. `answers`: of ten additions, how many are told the sum. */
+/** A counter with a fixed increment, in which `resultsPerTen` of ten adds return the sum. */
 export function counterFamily(step: number, initial: Value, answers = 10): Family {
   const any = (r: Random, n: number): Value => {
     const places = r.between(0, n);
@@ -185,7 +185,7 @@ export function counterFamily(step: number, initial: Value, answers = 10): Famil
   };
   const told = (sum: number): boolean => answers === 10 || (Math.abs(sum) * 7) % 10 < answers;
   return {
-    name: `counter of ${step} from ${JSON.stringify(initial)}${answers < 10 ? `, ${answers} of 10 told` : ''}`,
+    name: `counter of ${step} from ${JSON.stringify(initial)}${answers < 10 ? `, ${answers} of 10 with a result` : ''}`,
     initial,
     op: (r) => (r.chance(3, 5) ? op('add', step) : op('read')),
     apply(state, { f, value }) {
@@ -200,11 +200,11 @@ export function counterFamily(step: number, initial: Value, answers = 10): Famil
   };
 }
 
-/** A list that is appended to. `answers`: of ten appends, how many are told the length. */
+/** An append-only list, in which `resultsPerTen` of ten appends return the length. */
 export function listFamily(answers: number): Family {
   const told = (n: number): boolean => (n * 7) % 10 < answers;
   return {
-    name: `list with ${answers} of 10 answers`,
+    name: `list with ${answers} of 10 results`,
     initial: null,
     op: (r, n) => (r.chance(3, 5) ? op('append', n) : op('read')),
     apply(state, { f, value }) {
@@ -221,7 +221,10 @@ export function listFamily(answers: number): Family {
   };
 }
 
-/** A queue. `fifo`: in order. Of `values` elements (0: each put in once). `tells`: nil where it is empty. */
+/**
+ * A FIFO or unordered queue with `values` distinct elements, or unique ones if it is 0. With `reportsEmpty`, an empty
+ * dequeue returns nil.
+ */
 export function queueFamily(fifo: boolean, values: number, tells = false): Family {
   return {
     name: `${fifo ? 'queue' : 'bag'} of ${values === 0 ? 'unique' : values} elements${tells ? ', seen empty' : ''}`,
@@ -244,7 +247,9 @@ export function queueFamily(fifo: boolean, values: number, tells = false): Famil
   };
 }
 
-/** A stack, of `values` elements (0: each pushed once). `tells`: nil where it is empty. */
+/**
+ * A stack with `values` distinct elements, or unique ones if it is 0. With `reportsEmpty`, an empty pop returns nil.
+ */
 export function stackFamily(values: number, tells = false): Family {
   return {
     name: `stack of ${values === 0 ? 'unique' : values} elements${tells ? ', seen empty' : ''}`,
@@ -266,7 +271,7 @@ export function stackFamily(values: number, tells = false): Family {
   };
 }
 
-/** A set. `removes`: elements are also removed, and asked for one by one. `wholes`: it is also read as a whole. */
+/** A set. `removes` enables removals and membership queries, and `wholeReads` enables reads of the whole set. */
 export function setFamily(removes: boolean, wholes = true): Family {
   return {
     name: `${removes ? 'set with removals' : 'set that only grows'}${wholes ? '' : ', by element'}`,
@@ -292,7 +297,6 @@ export function setFamily(removes: boolean, wholes = true): Family {
   };
 }
 
-/** A lock. */
 export function mutexFamily(): Family {
   return {
     name: 'mutex',
@@ -308,7 +312,7 @@ export function mutexFamily(): Family {
   };
 }
 
-/** A text per key: get, put, append. */
+/** A string per key with get, put and append. */
 export function textFamily(): Family {
   return {
     name: 'text',
@@ -329,7 +333,9 @@ export function textFamily(): Family {
   };
 }
 
-/** Two registers, read and written at once or alone. `together`: always both, all read or all written. */
+/**
+ * Two registers that are accessed together or separately. With `together`, every operation reads both or writes both.
+ */
 export function multiRegisterFamily(together = false): Family {
   const micros = (r: Random): Value => {
     const reads = r.chance(1, 2);

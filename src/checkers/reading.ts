@@ -1,24 +1,24 @@
-/** How to read answers on which systems and tools differ: a read of nil, a failed cas. */
+/** How to interpret the results on which systems and tools disagree: a read of nil and a failed cas. */
 import type { Value } from '../base/operation.ts';
 import { type Call, isCertain } from './calls.ts';
 
 export interface Reading {
   /**
-   * A completed read of nil. `unset` (Porcupine, and our own histories): the value is absent or the initial one.
-   * `any` (Knossos): the read says nothing. Default: unset.
+   * The meaning of a successful read of nil. With `unset` (the default, as in Porcupine), the value is absent or the
+   * initial one. With `any` (as in Knossos), the read is ignored.
    */
   readonly nilRead?: 'any' | 'unset' | undefined;
   /**
-   * A failed cas that does not tell what it found. `ignore`: it did not happen and says nothing. `observed`
-   * (Porcupine): the register held another value. Default: ignore.
+   * The meaning of a failed cas that does not report the value it found. With `ignore` (the default), it is ignored.
+   * With `observed` (as in Porcupine), it shows that the register held a different value.
    */
   readonly failedCas?: 'ignore' | 'observed' | undefined;
 }
 
-/** If a larger share of the reads may say nothing, a pass is weak. */
+/** A pass is weak if more than this fraction of the reads is ignored. */
 export const SILENT_MAX = 0.01;
 
-/** The calls as they are to be judged, and how many reads of nil were taken to say nothing. */
+/** Applies the interpretation to the calls, and counts the nil reads that were ignored. */
 export function understood(
   calls: readonly Call[],
   { nilRead = 'unset', failedCas = 'ignore' }: Reading,
@@ -39,13 +39,13 @@ function saysNil({ invoke, end }: Call): boolean {
   return invoke.f === 'read' && end?.type === 'ok' && end.value === null;
 }
 
-/** The call as if the read had failed. */
+/** Marks a read as failed so that it is ignored. */
 function asSilent(call: Call): Call {
   const { end } = call;
   return end === undefined ? call : { ...call, end: { ...end, type: 'fail' } };
 }
 
-/** A failed cas as an operation `not`, which proves that the register did not hold the expected value. */
+/** Converts a failed cas to a `not` operation, which asserts that the register did not hold the expected value. */
 function asNot(call: Call): Call | undefined {
   const { invoke, end } = call;
   if (invoke.f !== 'cas' || end?.type !== 'fail' || isCertain(call)) return undefined;

@@ -1,4 +1,4 @@
-/** The checks as a user's test calls them. */
+/** The public functions for checking a history from a test. */
 import type { Value } from '../base/operation.ts';
 import type { History } from '../history/event.ts';
 import { checkHistory } from './check.ts';
@@ -12,13 +12,16 @@ import { notJudged } from './undecided.ts';
 import type { Limits, Verdict } from './verdict.ts';
 
 export interface CheckLinearizableOptions extends Limits, Reading {
-  /** Initial value of every key; default: the history's, else absent. For built-in models. */
+  /**
+   * The initial value of every key for a built-in model. Defaults to the one in the history's header, or else to
+   * absent.
+   */
   readonly init?: Value;
 }
 
 /**
- * Judges a history by a built-in model (per key, with the fastest algorithm that applies) or by one of your own (its
- * `partition` says which operations are independent). Never throws: a check that breaks is `unknown`.
+ * Checks a history for linearizability. A built-in model is checked per key with the fastest applicable algorithm, and
+ * a custom model is split by its `partition`. Never throws: a check that crashes yields `unknown`.
  */
 export function checkLinearizable(
   history: History,
@@ -32,16 +35,16 @@ export function checkLinearizable(
 
 export interface CheckTransactionsOptions
   extends Limits, Pick<TransactionsRequest, 'kind' | 'keyAssumptions'> {
-  /** Consistency models that the history must not refute, by Elle's names. */
+  /** The consistency models that the history must satisfy, named as in Elle. */
   readonly models: readonly ConsistencyModel[];
 }
 
 /**
- * Judges a history of transactions (`txn` with micro-operations `["append", key, element]`, `["r", key, list]`, or
- * `["w", key, value]`, `["r", key, value]`) by the anomalies of Elle: a cycle or a contradiction that one of the
- * models forbids. Where strict serializability of registers is asked for, a history without any serial order is
- * invalid too. A model for which there is no rule gives `unknown`, never valid. Never throws; linear in the history;
- * `limits` have no effect.
+ * Checks a transactional history for the anomalies that Elle detects, namely cycles and other contradictions that any
+ * of the models forbids. Operations are `txn` with the micro-operations `["append", key, element]` and `["r", key,
+ * list]`, or `["w", key, value]` and `["r", key, value]`. If strict serializability is requested for registers, a
+ * history without a serial order is also invalid. An unsupported model yields `unknown`. The check takes linear time,
+ * ignores the limits and never throws.
  */
 export function checkTransactions(history: History, options: CheckTransactionsOptions): Verdict {
   const { models, kind, keyAssumptions } = options;
@@ -54,13 +57,13 @@ export function checkTransactions(history: History, options: CheckTransactionsOp
 }
 
 /**
- * Judges a history by properties: `set`, `set-full`, `counter`, `total-queue`, `unique-ids`, `bank`, `long-fork`,
- * `session-guarantees`, … The worst verdict wins; an unknown name gives `unknown`. Never throws; one pass for each
- * property.
+ * Checks a history against properties such as `set`, `set-full`, `counter`, `total-queue`, `unique-ids`, `bank`,
+ * `long-fork` and `session-guarantees`. The worst verdict wins, and an unrecognized name yields `unknown`. It makes one
+ * pass per property and never throws.
  */
 export function checkProperties(history: History, names: readonly string[]): Verdict {
   const odd = names.find((name) => propertyNamed(name) === undefined);
   return odd === undefined
     ? checkHistory(history, { checkers: names })
-    : notJudged('not-applicable', `There is no property "${odd}".`);
+    : notJudged('not-applicable', `Unknown property "${odd}".`);
 }

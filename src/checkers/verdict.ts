@@ -1,19 +1,19 @@
 /**
- * The result of a check: valid, invalid or unknown. The worst of several wins. A check that crashed, timed out or had
- * nothing to judge is unknown.
+ * The result of a check is valid, invalid or unknown, and the worst of several results wins. A check that crashed,
+ * timed out or had nothing to check is unknown.
  */
 import type { Value } from '../base/operation.ts';
 
-/** An anomaly, by its name in the literature, with evidence that a person can follow. */
+/** An anomaly, named as in the literature, with evidence that a person can verify. */
 export interface Anomaly {
-  /** `nonlinearizable`, `divergent`, `crash`, or Elle's names for transactions. */
+  /** The anomaly type, such as `nonlinearizable`, `divergent`, `crash` or one of Elle's names. */
   readonly type: string;
   readonly key?: number | string;
-  /** One paragraph in plain words. */
+  /** A one-paragraph explanation. */
   readonly why: string;
-  /** Indices of the invocations that are enough to show it, the most telling one last. */
+  /** The event indices of the invocations that suffice to exhibit the anomaly, with the most significant one last. */
   readonly operations: readonly number[];
-  /** Operations of the evidence that may or may not have happened. */
+  /** The operations in the evidence that may or may not have taken effect. */
   readonly optional?: readonly number[];
   readonly detail?: Readonly<Record<string, unknown>>;
 }
@@ -34,61 +34,61 @@ export type UnknownReason =
   | 'livelock'
   | 'crashed-check';
 
-/** Which consistency models a history of transactions refutes. */
+/** The consistency models that a transactional history violates. */
 export interface Consistency {
-  /** The models that were asked for. */
+  /** The requested models. */
   readonly asked: readonly string[];
-  /** The models asked for that are refuted. */
+  /** The requested models that are violated. */
   readonly refuted: readonly string[];
-  /** The weakest models that are refuted, and the stronger ones that are refuted with them. */
+  /** `not` lists the weakest violated models, and `alsoNot` the stronger ones that are violated as a result. */
   readonly not: readonly string[];
   readonly alsoNot: readonly string[];
-  /** Models asked for that a history can violate without being caught. */
+  /** The requested models for which some violations go undetected. */
   readonly incomplete: readonly string[];
-  /** Number of anomalies of each type, whether asked for or not. */
+  /** The number of anomalies of each type, including those that no requested model forbids. */
   readonly found: Readonly<Record<string, number>>;
-  /** What was assumed about each single register. */
+  /** The assumptions made about each individual key. */
   readonly keyAssumptions?: readonly string[];
 }
 
-/** The result of one property (`set`, `counter`, `stats`, …), with its numbers. */
+/** The result and metrics of one property, such as `set`, `counter` or `stats`. */
 export interface PropertyResult {
-  /** Its name for `--checker`. */
+  /** The name that `--checker` uses. */
   readonly name: string;
   readonly valid: true | false | 'unknown';
-  /** What it demands, in one line. */
+  /** A one-line statement of the property. */
   readonly demands: string;
-  /** Numbers by what they count; names that end in `Ms` are milliseconds. */
+  /** The property's metrics by name. Names that end in `Ms` are in milliseconds. */
   readonly figures: Readonly<Record<string, number>>;
 }
 
 export interface Judged {
-  /** Which algorithm judged how much: `zones 9 keys; wgl 1 key`. */
+  /** A summary of the algorithms used, such as `zones 9 keys; wgl 1 key`. */
   readonly checker: string;
   readonly operations: number;
   readonly keys: number;
-  /** Milliseconds of the check alone; set by whoever has a clock. */
+  /** The duration of the check alone, in milliseconds, if the caller measured it. */
   readonly checkMs?: number;
-  /** Threads that judged; set by whoever starts them. */
+  /** The number of threads that took part in the check, if the caller recorded it. */
   readonly workers?: number;
   readonly consistency?: Consistency;
-  /** Results of properties, judged alone or beside linearizability or transactions. */
+  /** The results of the property checkers. */
   readonly properties?: readonly PropertyResult[];
-  /** Only properties were judged, so a pass says nothing about linearizability. */
+  /** Set if only properties were checked, so a pass says nothing about linearizability. */
   readonly onlyProperties?: true;
-  /** A cas replaced the nil with which its key began, as far as anybody knows. */
+  /** Set if a cas replaced nil, which relies on the key having started empty. */
   readonly beganEmpty?: true;
 }
 
 export interface Valid extends Judged {
   readonly valid: true;
-  /** Per key, the invocation indices in the order of one linearization. */
+  /** For each key, the event indices of the invocations in linearization order. */
   readonly linearization?: ReadonlyMap<number | string, readonly number[]>;
-  /** Transactions: the invocation indices in the order of a serial execution that explains everything. */
+  /** For transactions, the event indices of the invocations in an equivalent serial order. */
   readonly serialOrder?: Int32Array;
-  /** Number of violations that were planted, and of those that were found. */
+  /** The result of the self-check: how many violations were injected, and how many were detected. */
   readonly power?: { readonly planted: number; readonly found: number };
-  /** Something was observed, yet no violation could even be planted. */
+  /** Set if the pass is weak evidence, for example because the self-check could not inject any violation. */
   readonly weak?: boolean;
 }
 
@@ -100,23 +100,23 @@ export interface Invalid extends Judged {
 export interface Unknown extends Judged {
   readonly valid: 'unknown';
   readonly reason: UnknownReason;
-  /** A sentence on what stood in the way, and one on what to try. */
+  /** An explanation of why there is no verdict, and what to try. */
   readonly why: string;
   readonly detail?: Readonly<Record<string, Value>>;
 }
 
 export type Verdict = Valid | Invalid | Unknown;
 
-/** Invalid outranks unknown outranks valid. */
+/** Returns the worst verdict: invalid, then unknown, then valid. */
 export function worst(verdicts: readonly Pick<Verdict, 'valid'>[]): Verdict['valid'] {
   if (verdicts.some((v) => v.valid === false)) return false;
   return verdicts.length > 0 && verdicts.every((v) => v.valid === true) ? true : 'unknown';
 }
 
-/** Limits are counted, not timed, so that a verdict does not depend on the machine. */
+/** The limits of a check. They count work rather than time, so that a verdict does not depend on the machine. */
 export interface Limits {
-  /** Configurations that a search may visit; default 1e6 + 40·n. */
+  /** The maximum number of configurations that a search may visit. Defaults to 1e6 + 40·n. */
   readonly steps?: number;
-  /** Bytes of working memory; default a quarter of the machine, set by the caller. */
+  /** The maximum working memory in bytes. The command line defaults to a quarter of the machine's memory. */
   readonly bytes?: number;
 }

@@ -1,6 +1,6 @@
 /**
- * The walk through the operations of an anomaly: through all operations of the key, or only through the evidence if
- * the key is too large or gets stuck elsewhere. A walk that gets stuck is a proof by itself.
+ * Builds the step-by-step walkthrough of an anomaly. It covers all operations on the key, or only the evidence if the
+ * key is too large or the walk gets stuck elsewhere. A walk that gets stuck is itself a proof.
  */
 import { cut } from '../base/cut.ts';
 import type { Value } from '../base/operation.ts';
@@ -16,24 +16,24 @@ import { type Reading, understood } from './reading.ts';
 import type { Anomaly } from './verdict.ts';
 import { type Walk, walk } from './walk.ts';
 
-/** How the history was judged. */
+/** The settings with which the history was checked. */
 export interface Judgement extends Reading {
-  /** A built-in model's name, or a model; undefined: by the operations. */
+  /** A model or the name of a built-in one. By default it is inferred from the operations. */
   readonly model?: string | Model | undefined;
   readonly initial?: Value | undefined;
 }
 
-/** A walk, with what it went through: all operations of the key, or those of the evidence. */
+/** A walk, and whether it covers the whole key or only the evidence. */
 export interface AnomalyWalk extends Walk {
   readonly through: 'key' | 'evidence';
 }
 
-/** For a key with more operations only the evidence is walked through. */
+/** For a key with more operations than this, only the evidence is walked. */
 const WHOLE_MAX = 20_000;
 
 /**
- * `recorded`: every operation of the history, in order, with ranks over the whole history. Undefined: the anomaly is
- * of another type, or no short walk shows it. Never throws.
+ * `recorded` must hold every operation of the history in order, with ranks over the whole history. Returns undefined
+ * for other anomaly types or if no short walk exists. Never throws.
  */
 export function walkAnomaly(
   anomaly: Anomaly,
@@ -55,7 +55,10 @@ export function walkAnomaly(
   }
 }
 
-/** Through the whole key if it gets stuck at an operation that the anomaly names; else the evidence is clearer. */
+/**
+ * Prefers the walk over the whole key if it gets stuck at one of the anomaly's operations. Otherwise the evidence is
+ * clearer.
+ */
 function byKind(
   anomaly: Anomaly,
   calls: readonly Call[],
@@ -64,7 +67,7 @@ function byKind(
   const name = typeof model === 'string' && isModelName(model) ? model : undefined;
   const found = objectKind(calls, name);
   if ('unfit' in found) return undefined;
-  // Other models would use the whole history and refuse steps that only later answers rule out.
+  // Other models would use the calls to look ahead, and reject steps that only later results rule out.
   const told = found.kind === 'register' ? calls : [];
   const whole = throughAll(calls, builtInModel(found.kind, told, initial), shownAs(found.kind));
   if (found.kind !== 'register') return whole;
@@ -82,9 +85,9 @@ function throughAll(
 }
 
 /**
- * Walks through the evidence of a register, if it follows from the whole key. It begins with the initial value; if
- * that shows nothing, with any value that the register may have held when the first certain operation of the evidence
- * was called.
+ * Walks through the evidence for a register, if it follows from the whole key. It starts from the initial value and, if
+ * that does not get stuck, from any value that the register may have held when the first definite operation was
+ * invoked.
  */
 function throughEvidence(
   anomaly: Anomaly,
@@ -109,7 +112,7 @@ function throughEvidence(
   return undefined;
 }
 
-/** The calls that the anomaly names; undefined: the others cannot be left out. */
+/** Returns the calls that the anomaly refers to, or undefined if the others cannot be omitted soundly. */
 function evidenceOf(
   anomaly: Anomaly,
   calls: readonly Call[],
@@ -124,10 +127,10 @@ function evidenceOf(
   return unfounded(calls, kept) === undefined ? [...kept.values()] : undefined;
 }
 
-/** Stands for every value that no operation names. */
+/** Represents every value that no operation mentions. */
 const ANYTHING_ELSE: Value = [['anything else']];
 
-/** Values that the operations write or look at. */
+/** Returns the values that the operations write or observe. */
 function valuesOf(calls: readonly Call[]): Value[] {
   return calls.flatMap((call): Value[] => {
     const { invoke, end } = call;
@@ -140,7 +143,7 @@ function valuesOf(calls: readonly Call[]): Value[] {
 
 const LONGEST = 80;
 
-/** How to show a state of such an object. */
+/** Returns the state formatter for a kind of object. */
 function shownAs(kind: ObjectKind): (state: unknown) => string {
   switch (kind) {
     case 'queue':

@@ -31,10 +31,10 @@ const STALE = `
   0 invoke read
   0 ok read 1`;
 
-describe('the walk', () => {
+describe('walk', () => {
   const { steps, stuck, tried, skipped } = walked(callsOf(historyOf(STALE)).all) as Walk;
 
-  test('goes from answer to answer, with every state that is possible', () => {
+  test('lists every possible state after each response', () => {
     expect(skipped).toBe(0);
     expect(steps.map(({ event, states }) => [event, states])).toEqual([
       [undefined, ['null']],
@@ -44,7 +44,7 @@ describe('the walk', () => {
     expect(steps[2]?.ways).toEqual([{ state: '2', last: [0, 2, 4], longer: false, early: [2] }]);
   });
 
-  test('tells what each running operation would give', () => {
+  test('reports the result that each running operation would have', () => {
     expect(steps[1]?.next).toEqual([
       { event: 2, gives: [['1', '2']], never: [], done: false },
       { event: 3, gives: [['1', '3']], never: [], done: false },
@@ -57,7 +57,7 @@ describe('the walk', () => {
     ]);
   });
 
-  test('ends at the answer that has no place, with all that can come before it', () => {
+  test('ends at the response that cannot be linearized and lists the orders tried', () => {
     expect(stuck).toBe(6);
     expect(tried.map(({ state, early }) => [state, early])).toEqual([
       ['2', [2]],
@@ -66,7 +66,7 @@ describe('the walk', () => {
   });
 });
 
-test('a long one keeps its end, and one that is too wide is given up', () => {
+test('keeps the end of a long walk and abandons one with too many orders', () => {
   const write = (n: number): string => `0 invoke write ${n}\n0 ok write ${n}\n`;
   const long = Array.from({ length: 100 }, (_, n) => write(n)).join('');
   const end = '0 invoke read\n0 ok read 3';
@@ -95,11 +95,11 @@ test('gets stuck if and only if brute force finds no order', () => {
   expect(Math.min(seen.stuck, seen.through)).toBeGreaterThan(500);
 });
 
-test('before the answer at which it is stuck there is an order, with it there is none', () => {
+test('gets stuck at the first response that makes the history non-linearizable', () => {
   const r = random(6);
   let stuck = 0;
   for (let i = 0; i < 3000; i++) {
-    // What fails later has not failed yet: that is hindsight.
+    // Exclude failures, because knowing of them in advance would be hindsight.
     const calls = randomCalls(r, ['read', 'write']).filter(({ end }) => end?.type !== 'fail');
     const found = walked(calls);
     if (found === undefined) continue;
@@ -115,11 +115,11 @@ test('before the answer at which it is stuck there is an order, with it there is
   expect(stuck).toBeGreaterThan(100);
 });
 
-describe('the walk of an anomaly', () => {
+describe('walkAnomaly', () => {
   const through = (history: History): Walk | undefined =>
     walkAnomaly(anomalies(history)[0] as Anomaly, callsOf(history).all, {});
 
-  test('goes through the whole key, other keys aside', () => {
+  test('walks the whole key and ignores other keys', () => {
     const noise = '8 invoke write key=7 5\n8 ok write key=7 5\n';
     expect(through(historyOf(noise + STALE))).toMatchObject({
       stuck: 8,
@@ -128,7 +128,7 @@ describe('the walk of an anomaly', () => {
     });
   });
 
-  test('through the evidence where the key is too wide, and from any value where it begins late', () => {
+  test('walks only the evidence for a highly concurrent key, starting from any value if necessary', () => {
     const crowd = Array.from({ length: 24 }, (_, p) => `${p} invoke write ${p + 10}\n`).join('');
     const history = historyOf(
       `${crowd}50 invoke write 1\n50 ok write 1\n51 invoke write 2\n51 ok write 2\n50 invoke read\n50 ok read 1`,
@@ -139,7 +139,7 @@ describe('the walk of an anomaly', () => {
     expect(found.tried.map(({ state }) => state)).toEqual(['2']);
   });
 
-  test('knows lists, counters and own models; other anomalies have none', () => {
+  test('supports lists, counters and custom models, but not other anomaly types', () => {
     const list =
       '0 invoke append 1\n0 ok append 1\n1 invoke read\n1 ok read [1]\n1 invoke read\n1 ok read []';
     expect(through(historyOf(list))).toMatchObject({ stuck: 4, tried: [{ state: '[1]' }] });

@@ -1,38 +1,38 @@
 /**
- * Shows step by step how far the operations can be ordered: after each answer every possible state, an order that
- * leads there, and the result that each running operation would have next, up to the answer that no order explains.
- * It is for people, so it is exact and simple where the algorithms are fast.
+ * Shows step by step how far a history can be linearized, up to the response that no order explains. After each
+ * response, it lists every possible state, an order that leads to it, and the result that each running operation would
+ * have next. The output is for people, so this search favors simplicity over speed.
  *
- * Operations are placed as late as possible (just-in-time linearization, Lowe 2017): when an operation returns that
- * has not been placed yet, all orders of running operations that end with it are tried.
+ * Operations are linearized as late as possible (just-in-time linearization, Lowe 2017). When an operation that has not
+ * been linearized returns, all orders of running operations that end with it are tried.
  */
 import { type Call, NEVER, isCertain, isUnknown, opOf, outcomeOf } from './calls.ts';
 import type { Model } from './checker.ts';
 
-/** An order that explains all answers so far. */
+/** An order that explains all responses so far. */
 export interface Way {
   readonly state: string;
-  /** The last operations that were placed, oldest first. */
+  /** The most recently linearized operations, oldest first. */
   readonly last: readonly number[];
-  /** More operations were placed before those of `last`. */
+  /** Whether more operations precede those in `last`. */
   readonly longer: boolean;
-  /** Running operations that have taken effect already. */
+  /** The running operations that have already taken effect. */
   readonly early: readonly number[];
 }
 
-/** What a running operation would do next: the state after it, for each state in which it is possible. */
+/** The effect that a running operation would have next, for each state in which it is legal. */
 export interface Next {
   readonly event: number;
   readonly gives: readonly (readonly [from: string, to: string])[];
-  /** States in which it cannot give the answer that it gave. */
+  /** The states in which the operation cannot return its recorded result. */
   readonly never: readonly string[];
-  /** In some of the orders it has taken effect already. */
+  /** Whether the operation has already taken effect in some of the orders. */
   readonly done: boolean;
 }
 
-/** The possible states and orders after an answer, or at the start. */
+/** The possible states and orders at the start or after a response. */
 export interface Standing {
-  /** The operation that was answered; undefined: nothing has been yet. */
+  /** The operation that returned, or undefined at the start. */
   readonly event: number | undefined;
   readonly states: readonly string[];
   readonly ways: readonly Way[];
@@ -42,32 +42,32 @@ export interface Standing {
 export interface Walk {
   /** The last steps before the walk gets stuck. */
   readonly steps: readonly Standing[];
-  /** Number of answers before the first of `steps`. */
+  /** The number of responses before the first of `steps`. */
   readonly skipped: number;
-  /** Invocation index of the operation that cannot be placed. */
+  /** The invocation index of the operation that cannot be linearized. */
   readonly stuck: number;
-  /** Every state before that operation, each with the shortest order; its answer fits none of them. */
+  /** Every possible state before that operation, with its shortest order. Its result is illegal in all of them. */
   readonly tried: readonly Way[];
 }
 
 export interface WalkOptions {
-  /** Possible initial states. Default: the model's. */
+  /** The possible initial states. Defaults to the model's. */
   readonly starts?: readonly unknown[];
   readonly show: (state: unknown) => string;
 }
 
-/** How many steps are kept, ways in each step, and operations of each way. */
+/** The number of steps to keep, of orders per step, and of operations per order. */
 const STEPS_KEPT = 40;
 const WAYS_KEPT = 12;
 const TRAIL_KEPT = 8;
 
-/** With more orders at one time, or more steps tried in all, there is no walk. */
+/** The walk is abandoned above this many simultaneous orders or total steps. */
 const ORDERS_MAX = 3000;
 const TRIALS_MAX = 2_000_000;
 
 /**
- * Walks through the operations (of one key, in the order of their calls). Undefined: they can be ordered, or there
- * are too many orders. Throws what a user's model throws.
+ * Walks through the operations of one key, given in invocation order. Returns undefined if they are linearizable or
+ * there are too many orders. Errors thrown by a custom model propagate.
  */
 export function walk(
   calls: readonly Call[],
@@ -77,7 +77,7 @@ export function walk(
   return new Walker(calls, model, options).run();
 }
 
-/** The operations placed so far, newest first. */
+/** A linked list of the operations linearized so far, newest first. */
 interface Trail {
   readonly row: number;
   readonly before: Trail | undefined;
@@ -85,14 +85,14 @@ interface Trail {
 
 interface Order {
   readonly state: unknown;
-  /** Rows of running operations that were placed, in order. */
+  /** The rows of the running operations that have been linearized, in order. */
   readonly early: readonly number[];
   readonly trail: Trail | undefined;
-  /** Equal for orders with the same state and the same early operations. */
+  /** A key that is equal for orders with the same state and the same early operations. */
   readonly name: string;
 }
 
-/** The orders before an answer, kept in case it is one of the last steps. */
+/** A snapshot of the orders before a response, kept in case it is one of the last steps. */
 interface Moment {
   readonly answered: number | undefined;
   readonly orders: readonly Order[];
@@ -144,7 +144,10 @@ class Walker {
     };
   }
 
-  /** Keeps the orders in which the operation can be placed and returns all that were tried; undefined: too many. */
+  /**
+   * Keeps the orders in which the operation can be linearized. Returns all orders tried, or undefined if there are too
+   * many.
+   */
   #place(row: number): readonly Order[] | undefined {
     const tried: Order[] = [];
     const passed: Order[] = [];
@@ -183,7 +186,7 @@ class Walker {
     return { state, early, trail, name };
   }
 
-  /** Keeps the moment before the next answer. */
+  /** Takes a snapshot before the next response. */
   #keep(answered: number | undefined): void {
     this.#answers++;
     this.#moments.push({ answered, orders: this.#orders, running: [...this.#running] });
@@ -236,7 +239,7 @@ class Walker {
   }
 }
 
-/** Calls and returns in the order of their ranks, without operations that failed and say nothing. */
+/** Returns the invocations and returns in rank order, omitting failures that observed nothing. */
 function eventsOf(calls: readonly Call[]): { row: number; ends: boolean }[] {
   const events: { at: number; row: number; ends: boolean }[] = [];
   for (const [row, call] of calls.entries()) {
@@ -247,7 +250,7 @@ function eventsOf(calls: readonly Call[]): { row: number; ends: boolean }[] {
   return events.sort((a, b) => a.at - b.at);
 }
 
-/** Keeps the first element of each name. */
+/** Keeps the first element for each distinct name. */
 function distinct<T>(all: readonly T[], name: (one: T) => string): T[] {
   const first = new Map<string, T>();
   for (const one of all) if (!first.has(name(one))) first.set(name(one), one);

@@ -1,16 +1,16 @@
 /**
- * JSON lines, appended in batches: text is made and written off the path of whoever records, one
- * write in flight, so that the file is a prefix of what was pushed at any moment.
+ * Appends JSON lines in batches, which keeps serialization and I/O off the recording path. Only one write is in flight
+ * at a time, so the file is always a prefix of what was pushed.
  */
 import { type FileHandle, open } from 'node:fs/promises';
 import { UserError } from '../base/user-error.ts';
 
-/** Events wait at most this long before they are handed to the kernel. */
+/** The maximum time that an event is buffered before it is written. */
 const FLUSH_AFTER_MS = 20;
-/** A batch of this many events is written without waiting. */
+/** A batch of this many events is written immediately. */
 const FLUSH_AFTER_EVENTS = 2048;
 
-/** Lines in order, in batches, one write in flight. After the first error nothing more is written. */
+/** Writes lines in order. Nothing more is written after the first error. */
 export class BatchWriter {
   readonly #file: FileHandle;
   readonly #path: string;
@@ -27,7 +27,7 @@ export class BatchWriter {
     this.#onError = onError;
   }
 
-  /** Takes one line; it is turned into text when its batch goes out, so it may not change. */
+  /** Queues one line. It is serialized when its batch is written, so it must not be modified. */
   push(line: object): void {
     if (this.#failed !== undefined || this.#closed !== undefined) return;
     this.#pending.push(line);
@@ -35,20 +35,20 @@ export class BatchWriter {
     else this.#timer ??= setTimeout(() => this.#send(), FLUSH_AFTER_MS);
   }
 
-  /** Resolves when everything pushed so far is with the kernel; throws the first error. */
+  /** Resolves once everything pushed so far has been passed to the kernel. Rejects with the first write error. */
   async flush(): Promise<void> {
     this.#send();
     await this.#tail;
     if (this.#failed !== undefined) throw this.#failed;
   }
 
-  /** Flushes, then closes the file, whatever the flush said. Idempotent. */
+  /** Flushes and closes the file, even if the flush fails. It is idempotent. */
   close(): Promise<void> {
     this.#closed ??= this.flush().finally(() => this.#file.close());
     return this.#closed;
   }
 
-  /** Hands over what waits. The promise of `#tail` never rejects: an error is kept in `#failed`. */
+  /** Starts writing the pending lines. `#tail` never rejects, because errors are stored in `#failed`. */
   #send(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
@@ -72,7 +72,7 @@ export class BatchWriter {
   }
 }
 
-/** A new file. Throws a `UserError` if it exists or cannot be made. */
+/** Creates a new file. Throws a `UserError` if it exists or cannot be created. */
 export async function openWriter(
   path: string,
   onError?: (error: UserError) => void,
@@ -89,25 +89,25 @@ function unwritable(path: string, error: NodeJS.ErrnoException): UserError {
     case 'ENOSPC':
     case 'EDQUOT':
       return new UserError(
-        `the disk is full: ${path} could not be written any further.`,
-        'What was written up to then is a sound history; free some space, or choose another disk with --store.',
+        `the disk is full: ${path} could not be written completely.`,
+        'The part that was written is a well-formed history. Free some space, or choose another disk with --store.',
       );
     case 'EEXIST':
       return new UserError(
-        `${path} exists already.`,
-        'A history is never written twice; choose another folder.',
+        `${path} already exists.`,
+        'A history is never overwritten; choose another directory.',
       );
     case 'EACCES':
     case 'EPERM':
     case 'EROFS':
       return new UserError(
-        `${path} may not be written (${error.code}).`,
-        'Choose another folder with --store.',
+        `${path} is not writable (${error.code}).`,
+        'Choose another directory with --store.',
       );
     default:
       return new UserError(
         `${path} cannot be written: ${error.message}.`,
-        'Choose another folder with --store.',
+        'Choose another directory with --store.',
       );
   }
 }

@@ -1,4 +1,4 @@
-/** Whatever a file is and however it is cut into blocks, what is taken is the file. */
+/** The consumed bytes must equal the file's contents, regardless of its kind and block boundaries. */
 import { randomBytes } from 'node:crypto';
 import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import { testFolder } from './folder.case.ts';
 const MB = 1 << 20;
 const dir = testFolder();
 
-/** Takes whole lines only, and at the end what is left. */
+/** Creates a consumer that takes only whole lines, and the remainder at the end. */
 function lines(): { take: Take; text: () => string; blocks: () => number } {
   const taken: string[] = [];
   const take: Take = (bytes, last) => {
@@ -23,7 +23,7 @@ function lines(): { take: Take; text: () => string; blocks: () => number } {
   return { take, text: () => taken.join(''), blocks: () => taken.length };
 }
 
-/** Lines that do not compress, some longer than the room before a block. */
+/** Generates incompressible lines, some longer than a block's headroom. */
 function noise(bytes: number): string {
   const text = randomBytes(bytes).toString('latin1').replaceAll('\n', ' ');
   const broken: string[] = [];
@@ -41,7 +41,7 @@ test.each([
   ['small and gzipped', 5000, true],
   ['of many blocks', 9 * MB, false],
   ['of many blocks and gzipped', 9 * MB, true],
-])('a file that is %s', async (name, bytes, gzipped) => {
+])('reads a file that is %s', async (name, bytes, gzipped) => {
   const text = noise(bytes);
   const path = join(dir, name);
   const latin = Buffer.from(text, 'latin1');
@@ -52,7 +52,7 @@ test.each([
   expect(blocks() > 1).toBe(bytes > MB);
 });
 
-test('blocks at hand, of any size', () => {
+test('feeds in-memory blocks of any size', () => {
   const r = random('blocks');
   const text = noise(300_000);
   const bytes = Buffer.from(text, 'latin1');
@@ -69,7 +69,7 @@ test('blocks at hand, of any size', () => {
   expect(taken() === text).toBe(true);
 });
 
-test('who has enough ends it, and no file stays open', async () => {
+test('stops when the consumer is done and leaves no file open', async () => {
   const path = join(dir, 'long');
   await writeFile(path, noise(9 * MB));
   const open = async (): Promise<number> => (await readdir('/proc/self/fd')).length;

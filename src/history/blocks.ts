@@ -1,21 +1,21 @@
 /**
- * The bytes of a file, block by block, unpacked where they are gzipped. While one block is looked at the
- * next one is read.
+ * Reads a file block by block, decompressing it if it is gzipped. The next block is read while the current one is
+ * processed.
  */
 import { createReadStream, fstatSync, openSync, closeSync, read, readFileSync } from 'node:fs';
 import { createGunzip, gunzipSync } from 'node:zlib';
 import { type Between, EMPTY, type Take, feeding } from './feeding.ts';
 
-/** Small enough to stay near the processor. */
+/** The block size, which is small enough to stay in the CPU cache. */
 const BLOCK = 1 << 20;
-/** Room before each block for what is left of the one before. */
+/** The space before each block for the unconsumed tail of the previous one. */
 const ROOM = 1 << 16;
-/** And behind it, for who looks at several bytes at once. */
+/** The space after each block, for readers that load several bytes at once. */
 const SLACK = 8;
-/** Files up to this size are taken at once. */
+/** Files up to this size are read in one call. */
 const AT_ONCE = 1 << 22;
 
-/** False: `take` wanted no more. Throws what the file system and zlib throw: errors with a `code`. */
+/** Returns false if `take` stopped early. File system and zlib errors, which have a `code`, propagate. */
 export async function eachBlock(path: string, take: Take, between?: Between): Promise<boolean> {
   const file = openSync(path, 'r');
   try {
@@ -56,11 +56,11 @@ async function eachRead(
       between((read += length));
     }
   } finally {
-    await reading.catch(() => {}); // no file is closed while it is read
+    await reading.catch(() => {}); // The file must not be closed during a read.
   }
 }
 
-/** What is left of the block before, and this one, which has room before it. */
+/** Prepends the unconsumed tail of the previous block, using the block's headroom if it fits. */
 function inFront(rest: Buffer, block: Buffer): Buffer {
   if (rest.length > ROOM) return Buffer.concat([rest, block]);
   const from = block.byteOffset - rest.length;

@@ -1,4 +1,4 @@
-/** One text, written down in every way that people save it, is one history. */
+/** The same text must yield the same history in every encoding. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -12,16 +12,16 @@ const dir = testFolder();
 const wide = (text: string): Buffer => Buffer.from(text, 'utf16le');
 const FORMS: Readonly<Record<string, (text: string) => Buffer>> = {
   plain: (text) => Buffer.from(text),
-  'with a mark': (text) => Buffer.from(`\uFEFF${text}`),
+  'with a byte order mark': (text) => Buffer.from(`\uFEFF${text}`),
   'of UTF-16, little end first': (text) => wide(`\uFEFF${text}`),
   'of UTF-16, big end first': (text) => wide(`\uFEFF${text}`).swap16(),
   'of UTF-16 without a mark': wide,
   'of UTF-16 without a mark, big end first': (text) => wide(text).swap16(),
-  'with the line ends of Windows': (text) => Buffer.from(text.replaceAll('\n', '\r\n')),
-  'with the line ends of old Macs': (text) => Buffer.from(text.replaceAll('\n', '\r')),
+  'with CRLF line endings': (text) => Buffer.from(text.replaceAll('\n', '\r\n')),
+  'with CR line endings': (text) => Buffer.from(text.replaceAll('\n', '\r')),
 };
 
-/** Enough for several blocks, and letters that a block may cut in two. */
+/** The text spans several blocks and has multi-byte characters that a block boundary may split. */
 const LINES = 60_000;
 const events = Array.from({ length: LINES }, (_, i) =>
   i % 2 === 0 ? ['invoke', `"käse ${i}"`] : ['ok', `"käse ${i - 1}"`],
@@ -58,12 +58,12 @@ test.each(
   60_000,
 );
 
-test('letters of an old code page stay apart, and it is said', async () => {
+test('keeps the characters of a legacy code page distinct and adds a note', async () => {
   const path = join(dir, 'old.jsonl');
   const text = `{"process":0,"type":"invoke","f":"write","value":"é"}\n{"process":1,"type":"invoke","f":"write","value":"è"}\n`;
   await writeFile(path, Buffer.from(text, 'latin1'));
   expect(await readPacked(path)).toBeUndefined();
   const { history, notes } = await readHistory(path);
   expect(history.events.map(({ value }) => value)).toEqual(['é', 'è']);
-  expect(notes[0]).toContain('it is no UTF-8');
+  expect(notes[0]).toContain('the file is not valid UTF-8');
 });

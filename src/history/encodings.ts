@@ -1,21 +1,24 @@
 /**
- * How the text of a file is written down: byte-order marks, UTF-16, old line ends. Whatever reads histories is
- * given UTF-8 with line feeds.
+ * Detects and converts text encodings, including byte order marks, UTF-16 and classic Mac line endings. History readers
+ * always receive UTF-8 with line feeds.
  */
 
-/** What a file has to be turned into the usual form from. */
+/** The encoding that a file has to be converted from. */
 export interface Encoding {
-  /** By its name for a `TextDecoder`, which also takes the mark off. */
+  /** The encoding's name for `TextDecoder`, which also strips the byte order mark. */
   readonly name: 'utf-8' | 'utf-16le' | 'utf-16be' | 'windows-1252';
-  /** Lines end with a carriage return alone. */
+  /** Whether lines end with a bare carriage return. */
   readonly returns: boolean;
 }
 
-/** Bytes that tell. */
+/** The number of bytes inspected to detect the encoding. */
 const SNIFFED = 1 << 14;
 const [NEWLINE, RETURN] = [0x0a, 0x0d];
 
-/** What the first bytes of a file say; undefined: it is of the usual form. `legacy`: it is known not to be UTF-8. */
+/**
+ * Detects the encoding from the start of a file, or returns undefined if no conversion is needed. `legacy` means that
+ * the file is known not to be UTF-8.
+ */
 export function encodingOf(file: Buffer, legacy: boolean): Encoding | undefined {
   const begin = file.subarray(0, SNIFFED);
   const wide = marked(begin) ?? unmarked(begin);
@@ -31,7 +34,10 @@ function marked([a, b]: Buffer): 'utf-16le' | 'utf-16be' | undefined {
   return a === 0xfe && b === 0xff ? 'utf-16be' : undefined;
 }
 
-/** UTF-16 without a mark: every history begins with a few plain characters, each beside a zero. */
+/**
+ * Detects UTF-16 without a byte order mark. Every history starts with ASCII characters, so each is paired with a zero
+ * byte.
+ */
 function unmarked(begin: Buffer): 'utf-16le' | 'utf-16be' | undefined {
   const few = begin.subarray(0, Math.min(8, begin.length & ~1));
   if (few.length < 4) return undefined;
@@ -42,12 +48,12 @@ function unmarked(begin: Buffer): 'utf-16le' | 'utf-16be' | undefined {
   return zero(0) && plain(1) ? 'utf-16be' : undefined;
 }
 
-/** The same for characters of one byte and of two. */
+/** Detects bare carriage returns in both single-byte and UTF-16 text. */
 function returnsOnly(begin: Buffer): boolean {
   return begin.includes(RETURN) && !begin.includes(NEWLINE);
 }
 
-/** Bytes of that encoding, block by block, as UTF-8 with line feeds. */
+/** Returns a function that converts blocks in this encoding to UTF-8 with line feeds. */
 export function recoder({ name, returns }: Encoding): (block: Buffer, last: boolean) => Buffer {
   const decoder = new TextDecoder(name);
   return (block, last) => {
@@ -56,7 +62,7 @@ export function recoder({ name, returns }: Encoding): (block: Buffer, last: bool
   };
 }
 
-/** Where the last whole character of UTF-8 ends: a block may cut one in two. */
+/** Returns the end of the last complete UTF-8 character, because a block boundary may split one. */
 export function wholeCharacters(bytes: Buffer): number {
   const { length } = bytes;
   for (let back = 1; back <= Math.min(3, length); back++) {

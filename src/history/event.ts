@@ -1,42 +1,43 @@
 /**
- * One line of a history, and the history as a whole.
+ * The types of history events and of a whole history.
  *
- * Semantics are Jepsen's: an `invoke` is followed by `ok` (it happened), `fail` (it definitely did
- * not) or `info` (unknown: it may take effect at any later time, or never; the process is then
- * retired). The invoke is stamped before the first byte leaves, the completion after the last byte
- * of the reply was read.
+ * The semantics are Jepsen's. An `invoke` is followed by `ok` (it took effect), `fail` (it definitely did not) or
+ * `info` (it is indeterminate and may take effect at any later time, so the process is retired). An invocation is
+ * timestamped before its first byte is sent, and a completion after the last byte of the response is read.
  */
 import type { NodeName, OpName, Value } from '../base/operation.ts';
 
 export type EventType = 'invoke' | 'ok' | 'fail' | 'info';
 
-/** One event of a client. */
+/** One client event. */
 export interface HistoryEvent {
-  /** Event number, from 0; the order of the lines is the order of events. */
+  /** The zero-based event index. Events appear in the file in index order. */
   readonly index: number;
   readonly process: number | string;
   readonly type: EventType;
   readonly f: OpName;
   readonly key?: number | string;
   readonly value: Value;
-  /** ok: what came back beside the value (add: the sum; append: the length in elements; …). */
+  /**
+   * For `ok`, what the operation returned in addition to `value`, such as the sum for `add` or the length for `append`.
+   */
   readonly result?: Value;
-  /** fail of a cas: the value that was there instead, a read of it. */
+  /** For a failed cas, the value that it found instead. The operation then acts as a read of that value. */
   readonly observed?: Value;
   readonly error?: string;
   readonly node?: NodeName;
-  /** A read at the end, after the network has recovered (Maelstrom's `:final?`). */
+  /** Marks a final read made after the network has recovered, like Maelstrom's `:final?`. */
   readonly final?: true;
-  /** Nanoseconds since the run began, on the recorder's one monotonic clock. Never decreases. */
+  /** The nanoseconds since the start of the run on the recorder's monotonic clock. It never decreases. */
   readonly time: number;
 }
 
-/** What a fault did: `process` is `nemesis`, `type` is `info`. */
+/** An event that records the start or end of a fault. */
 export interface NemesisEvent {
   readonly index: number;
   readonly process: 'nemesis';
   readonly type: 'info';
-  /** `start partition`, `stop partition`, … */
+  /** The action, such as `start partition` or `stop partition`. */
   readonly f: string;
   readonly value: {
     readonly id: number;
@@ -48,44 +49,43 @@ export interface NemesisEvent {
   readonly time: number;
 }
 
-/** First line of a history file. */
+/** The first line of a history file. */
 export interface HistoryHeader {
-  /** Version of the format. */
+  /** The version of the format. */
   readonly hermes: 1;
   readonly workload?: string;
-  /** How to judge it: names of checks, as `--checker` takes them. */
+  /** The checkers to run, named as for `--checker`. */
   readonly checks?: readonly string[];
-  /** Sequential model per key, as `--model` takes it. */
+  /** The sequential model of each key, named as for `--model`. */
   readonly model?: string;
-  /** What transactions must not refute, where it is not strict serializability. */
+  /** The consistency models that transactions must satisfy. Defaults to strict serializability. */
   readonly consistencyModels?: readonly string[];
-  /** Initial value of every key; absent = null. */
+  /** The initial value of every key. Defaults to null. */
   readonly initial?: Value;
-  /** What a read of nil says: `any`, nothing; absent = `unset`, that nothing was there. */
+  /** The meaning of a read of nil: `any` ignores it, and `unset` (the default) means that the key was absent. */
   readonly nilRead?: 'any' | 'unset';
-  /** Width of the elements of append keys, in bytes. */
+  /** The size of the elements of append keys, in bytes. */
   readonly elementBytes?: number;
   readonly [more: string]: unknown;
 }
 
 /**
- * What one replica holds of one key at the end: after the last fault was healed and the links were
- * quiet, every key is looked at on every node. Replicas that then differ have diverged, whatever the
- * clients saw. `process` is `final`.
+ * The final state of one key on one replica. After the last fault is healed and the links are quiet, every key is read
+ * on every node. Replicas that differ have diverged, regardless of what the clients observed.
  */
 export interface FinalSample {
   readonly index: number;
   readonly process: 'final';
-  /** `ok`: the node answered; `fail`: it did not serve the key, `error` says why. */
+  /** `ok` if the node responded, or `fail` with an `error` if it did not serve the key. */
   readonly type: 'ok' | 'fail';
   readonly f: 'peek';
   readonly key: number | string;
   readonly node: NodeName;
-  /** What the replica holds; null = absent (and where it did not answer). */
+  /** The replica's value, or null if the key is absent or the node did not respond. */
   readonly value: Value;
-  /** The replica's own timestamp of that value, as it prints it; absent for systems without one. */
+  /** The replica's own timestamp for the value, if the system has one. */
   readonly ts?: string | null;
-  /** State of the key in the replica's protocol: `V`, `I`, … */
+  /** The key's state in the replica's protocol, such as `V` or `I`. */
   readonly state?: string;
   readonly error?: string;
   readonly time: number;
@@ -93,9 +93,9 @@ export interface FinalSample {
 
 export interface History {
   readonly header: HistoryHeader;
-  /** Client events in order. */
+  /** The client events, in order. */
   readonly events: readonly HistoryEvent[];
   readonly nemesis: readonly NemesisEvent[];
-  /** Absent: no final phase was recorded (the run was cut short, or the history is a user's). */
+  /** The final samples. They are absent if the run was interrupted or the history is external. */
   readonly final?: readonly FinalSample[];
 }

@@ -1,16 +1,16 @@
 /**
- * Numbers as a history holds them: whole ones beyond 2^53 by their digits, as text, so that ids and times of 64
- * bits stay what they are. In every format.
+ * Parses numbers without loss in every history format. Integers beyond 2^53 are kept as digit strings, so that 64-bit
+ * IDs and timestamps stay exact.
  */
 
-/** More digits than a double can hold for sure. */
+/** Matches more digits than a double is guaranteed to hold. */
 const LONG = /\d{16}/;
-/** Digits behind which two different fractions may be one double. */
+/** Beyond this many digits, two different fractions may round to the same double. */
 const DIGITS_MAX = 17;
 
-/** A number as it was written; undefined: it is none. */
+/** Parses a number exactly, or returns undefined if the text is not a number. */
 export function exactNumber(written: string): number | string | undefined {
-  // Some languages print whole numbers as 5.0.
+  // Some languages print integers as 5.0.
   const text = written.replace(/^([-+]?\d+)\.0+$/, '$1');
   const number = Number(text);
   if (Number.isNaN(number) || text.trim() === '') return undefined;
@@ -21,12 +21,12 @@ export function exactNumber(written: string): number | string | undefined {
   return digits.length > DIGITS_MAX && String(number) !== text ? text : number;
 }
 
-/** A text between quotes, but for such a whole number. */
+/** Quotes a string, unless it represents a large integer. */
 export function quoted(text: string): string {
   return /^-?\d{16,}$/.test(text) ? text : JSON.stringify(text);
 }
 
-/** `JSON.parse` without loss. */
+/** Like `JSON.parse`, but without losing numeric precision. */
 export function parseJson(text: string): unknown {
   return LONG.test(text) ? JSON.parse(text, exactly) : JSON.parse(text);
 }

@@ -1,15 +1,17 @@
-/** How readers are handed the bytes of a history: block by block, and again what they are not done with. Pure. */
+/** The protocol for feeding a history's bytes to a reader in blocks, in which unconsumed bytes are offered again. */
 
 /**
- * Looks at bytes and answers how many of them it is done with; the others come again, in front of the next
- * ones. Nothing of the block may be kept. −1: no more. `last`: nothing follows.
+ * Consumes bytes and returns how many it used, or −1 to stop. The rest is offered again before the next block. It must
+ * not retain the buffer. `last` means that no more input follows.
  */
 export type Take = (bytes: Buffer, last: boolean) => number;
 
-/** Told after each block how many bytes of the file were read so far, and how many it has. */
+/** Called after each block with the number of bytes read so far and the size of the file. */
 export type Between = (read: number, of: number) => void;
 
-/** Hands on one block after the other, each behind what is left of those before. False: no more. */
+/**
+ * Returns a function that feeds blocks to `take`, prepending any unconsumed bytes. It returns false once `take` stops.
+ */
 export function feeding(take: Take): (block: Buffer, last: boolean) => boolean {
   let rest: Buffer = EMPTY;
   return (block, last) => {

@@ -1,10 +1,10 @@
-/** A folder for the tests of one file. */
+/** Provides a temporary directory for the tests of one file. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll } from 'vitest';
 
-/** It goes away with the tests. */
+/** Creates a directory that is removed after the tests. */
 export function testFolder(): string {
   const path = mkdtempSync(join(tmpdir(), 'hermes-test-'));
   afterAll(() => rmSync(path, { recursive: true, force: true }));

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { asFaults } from './foreign-faults.ts';
 import { parseHistory } from './read.ts';
 
-/** What Jepsen's nemesis says, each deed before and after. */
+/** Converts Jepsen nemesis events, in which each action is logged before and after it runs. */
 function faults(...lines: readonly string[]): unknown {
   const text = lines
     .map((line, i) => `{:process :nemesis, :type :info, ${line}, :time ${i + 1}}\n`)
@@ -10,7 +10,7 @@ function faults(...lines: readonly string[]): unknown {
   return asFaults(parseHistory(text).history.nemesis).map(({ f, time, value }) => [f, time, value]);
 }
 
-test('a partition lasts from its start to its stop, and says who is cut off from whom', () => {
+test('converts a partition to a start and stop with the severed links', () => {
   const cut = '[:isolated {"n1" #{"n2"}, "n2" #{"n1"}}]';
   expect(
     faults(
@@ -37,7 +37,7 @@ test('a partition lasts from its start to its stop, and says who is cut off from
   ]);
 });
 
-test('deeds that end others by another name, and those that are over at once', () => {
+test('handles actions that end a differently named fault, and instantaneous ones', () => {
   const none = { nodes: [], links: [] };
   expect(
     faults(
@@ -61,7 +61,7 @@ test('deeds that end others by another name, and those that are over at once', (
   ]);
 });
 
-test('the faults of our own recorder stay as they are', () => {
+test('leaves faults from the hermes recorder unchanged', () => {
   const value = { id: 7, nodes: ['n1'], links: [] };
   const events = [
     { index: 0, process: 'nemesis', type: 'info', f: 'start pause', value, time: 1 } as const,

@@ -1,21 +1,21 @@
 /**
- * What Jepsen's nemesis did, as faults with a beginning and an end. It tells of each deed twice, before and after,
- * and says in its own words what was hit.
+ * Converts the events of Jepsen's nemesis to faults with a start and a stop. Jepsen logs each action twice, before and
+ * after it runs, and describes the affected nodes in a free-form value.
  */
 import type { NodeName, Value } from '../base/operation.ts';
 import type { NemesisEvent } from './event.ts';
 
-/** Deeds that end others of another name. */
+/** The actions that end a fault with a different name. */
 const ENDS: Readonly<Record<string, string>> = { resume: 'pause', restart: 'kill', stop: 'fault' };
-/** Deeds that last until another one ends them. */
+/** The actions whose fault lasts until another action ends it. */
 const LASTING = new Set(['pause', 'kill']);
 
-/** The value of an event that is none of ours: nothing but what was said. */
+/** Wraps the value of an external nemesis event, which has no structured fields. */
 export function told(said: unknown): NemesisEvent['value'] {
   return { id: 0, nodes: [], links: [], ...(said !== null && said !== undefined && { said }) };
 }
 
-/** The same faults as our recorder has them; those that it wrote stay. */
+/** Converts nemesis events to the recorder's format. Events that are already in that format are unchanged. */
 export function asFaults(events: readonly NemesisEvent[]): readonly NemesisEvent[] {
   if (events.some(({ f }) => /^(start|stop) /.test(f))) return events;
   const faults: NemesisEvent[] = [];
@@ -40,7 +40,7 @@ export function asFaults(events: readonly NemesisEvent[]): readonly NemesisEvent
   return faults;
 }
 
-/** Which fault it is, and whether it begins with this deed, ends with it, or both. */
+/** Determines which fault an action belongs to, and whether it starts the fault, stops it, or both. */
 function deedOf(
   f: string,
   open: ReadonlyMap<string, number>,
@@ -54,7 +54,7 @@ function deedOf(
   return { kind: f, starts: true, stops: !LASTING.has(f) };
 }
 
-/** Whom a deed hit, by what was said before and after it. */
+/** Extracts the affected nodes and links from the values logged before and after an action. */
 function hit(
   before: unknown,
   after: unknown,
@@ -70,7 +70,7 @@ function hit(
   return { ...shape, nodes, links };
 }
 
-/** Of a map from names to anything its entries. */
+/** Returns the entries of a map with string keys, or an empty list for any other value. */
 function pairsIn(said: unknown): (readonly [NodeName, Value])[] {
   const all = Array.isArray(said) ? (said as readonly Value[]) : [];
   const pairs = all.filter(

@@ -1,6 +1,6 @@
 /**
- * From records, one per event, to a history: checks what an event must hold and that invocations and
- * completions alternate, and says exactly what is wrong. Whatever the format, this is where it ends up.
+ * Builds a history from one record per event. It validates the fields, checks that invocations and completions
+ * alternate, and reports errors precisely. Every input format ends up here.
  */
 import { plural } from '../base/figures.ts';
 import type { Value } from '../base/operation.ts';
@@ -20,13 +20,13 @@ import { addsVersion, contradicts, outcomeIn } from './written.ts';
 
 export interface ReadHistory {
   readonly history: History;
-  /** Written by another tool: keys may stand in the values. */
+  /** Whether the file was written by another tool, in which case keys may be inside the values. */
   readonly foreign: boolean;
-  /** What a read of nil says: nothing, as Knossos has it, or that the value was absent. */
+  /** The default meaning of a read of nil: ignored, as in Knossos, or an absent value. */
   readonly nilRead: 'any' | 'unset';
-  /** It begins with a header of ours: names, numbers and failures are what they say. */
+  /** Whether the file has a hermes header, in which case names, numbers and failures are taken literally. */
   readonly headed: boolean;
-  /** What the reader had to say: a torn line, no header. */
+  /** The reader's notes, for example about a truncated line or a missing header. */
   readonly notes: readonly string[];
 }
 
@@ -36,20 +36,20 @@ interface Open {
   readonly line: number;
 }
 
-/** How the format at hand is told and numbered. */
+/** Options that depend on the input format. */
 export interface ParserOptions {
-  /** Name in messages. */
+  /** The file name to use in messages. */
   readonly name: string;
   /**
-   * Histories of others: numbers that are not in order are given anew, times that go back are lifted to
-   * the time before (noted; the order of the lines is the order of events), no header is missed.
+   * Enables lenient parsing for external histories. Out-of-order indices are reassigned, decreasing times are clamped
+   * with a note, and no header is expected. The order of the lines defines the order of events.
    */
   readonly foreign?: boolean;
-  /** What a failure by time-out says, in histories without a header. Default: failed. */
+  /** How to interpret a failure caused by a timeout in a history without a header. Defaults to `failed`. */
   readonly timedOut?: TimedOut | undefined;
 }
 
-/** Takes the events one by one. Everything it refuses is a `UserError`. */
+/** Consumes events one at a time, and throws a `UserError` for invalid input. */
 export class HistoryParser implements RecordSink {
   readonly #name: string;
   readonly #events: HistoryEvent[] = [];
@@ -60,13 +60,13 @@ export class HistoryParser implements RecordSink {
   readonly #foreign: boolean;
   #answered: boolean;
   readonly #customs: Customs;
-  /** Drains whose dequeues were recorded one by one, and those who do them. */
+  /** The drains whose dequeues were recorded individually, and the processes that are running them. */
   readonly #drains = new Set<HistoryEvent>();
   readonly #draining = new Set<number | string>();
-  /** The first of each name, of events that may be remarks. */
+  /** The first occurrence of each kind of event that may be just a log message. */
   readonly #remarks = new Map<string, Held>();
   #header: HistoryHeader | undefined;
-  /** The line at hand. */
+  /** The current line. */
   #text = '';
   #number = 0;
   #lifted = 0;
@@ -81,14 +81,16 @@ export class HistoryParser implements RecordSink {
     this.#answered = !foreign;
   }
 
-  /** An event of another format. */
+  /** Consumes an event from another format's reader. */
   record(record: Json, text: string, line: number): void {
     this.#goTo(text, line);
     this.#object(record);
   }
 
   torn(line: number): void {
-    this.note(`line ${line} is torn (the recorder was stopped while writing it) and was left out`);
+    this.note(
+      `line ${line} is truncated (the recorder was stopped while writing it) and was skipped`,
+    );
   }
 
   answered(): void {
@@ -104,13 +106,13 @@ export class HistoryParser implements RecordSink {
     return this.#refuse(why);
   }
 
-  /** One whole line. */
+  /** Consumes one complete line. */
   line(text: string): void {
     this.#goTo(text, this.#number + 1);
     if (text.trim() !== '') this.#object(this.#json());
   }
 
-  /** What stands after the last line break: usually nothing, else a line that may be torn. */
+  /** Finishes parsing. `last` is the text after the final line break, which may be a truncated line. */
   finish(last: string): ReadHistory {
     if (last.trim() !== '') {
       this.#goTo(last, this.#number + 1);
@@ -128,7 +130,7 @@ export class HistoryParser implements RecordSink {
     this.#settleRemarks();
     const headed = this.#header !== undefined;
     if (!headed && this.#events.length > 0 && !this.#foreign)
-      this.note('no header line; model and initial value come from the flags');
+      this.note('no header line; the model and initial value are taken from the flags');
     const recorded: History = {
       header: this.#header ?? { hermes: 1 },
       events:
@@ -151,11 +153,11 @@ export class HistoryParser implements RecordSink {
 
   #json(): Json {
     const found = parseRecord(this.#text);
-    // Other programs have truth values and objects for values.
+    // Other programs use booleans and objects as values.
     const others = this.#header === undefined && found !== undefined && !('hermes' in found);
     const json = others && Object.values(found).some(isOdd) ? jsonRecord(found) : found;
     if (json !== undefined) return json;
-    return this.#refuse('this is no JSON object; every line holds one event.');
+    return this.#refuse('expected a JSON object; each line must contain one event.');
   }
 
   #object(json: Json): void {
@@ -170,35 +172,35 @@ export class HistoryParser implements RecordSink {
     if (json['process'] === 'nemesis')
       this.#nemesis.push(
         nemesisEvent(json) ??
-          this.#refuse(`"f" is ${show(json['f'])}; expected what the nemesis did.`),
+          this.#refuse(`"f" is ${show(json['f'])}; expected the name of a nemesis action.`),
       );
     else if (json['process'] === 'final') this.#final.push(this.#sample(json));
     else this.#client(json);
   }
 
   #takeHeader(json: Json): void {
-    if (this.#number !== 1) this.#refuse('a header stands on the first line only.');
+    if (this.#number !== 1) this.#refuse('a header is allowed only on the first line.');
     if (json['hermes'] !== 1)
-      this.#refuse(`format version ${show(json['hermes'])}; this program reads version 1.`);
+      this.#refuse(`unsupported format version ${show(json['hermes'])}; expected version 1.`);
     if ('initial' in json && !isValue(json['initial']))
       this.#refuse(`"initial" is ${show(json['initial'])}; expected ${VALUES}.`);
     this.#header = json as unknown as HistoryHeader;
   }
 
-  /** Number and time: both may be missing, neither may go back. */
+  /** Assigns the index and time. Either may be missing, but neither may decrease. */
   #stamp(json: Json): void {
     json['time'] = this.#sinceFirst(json['time']);
     if (this.#foreign) this.#restamp(json);
     const { index = this.#index + 1, time = this.#time } = json;
     if (typeof index !== 'number' || !Number.isSafeInteger(index) || index < 0)
-      this.#refuse(`"index" is ${show(index)}; expected the number of the event.`);
+      this.#refuse(`"index" is ${show(index)}; expected a non-negative integer.`);
     if (index <= this.#index)
-      this.#refuse(`"index" is ${index} after ${this.#index}; events are numbered in order.`);
+      this.#refuse(`"index" is ${index} after ${this.#index}; event indices must increase.`);
     if (typeof time !== 'number' || !Number.isFinite(time))
       this.#refuse(`"time" is ${show(time)}; expected nanoseconds since the run began.`);
     if (time < this.#time)
       this.#refuse(
-        `the time goes back from ${this.#time} to ${time}; lines stand in the order of events.`,
+        `the time decreases from ${this.#time} to ${time}; lines must be in event order.`,
       );
     this.#index = index;
     this.#time = time;
@@ -206,14 +208,17 @@ export class HistoryParser implements RecordSink {
     json['time'] = time;
   }
 
-  /** Times of 64 bits, as nanoseconds since 1970 are, count from the first one: a double holds those. */
+  /**
+   * Converts a 64-bit time, such as nanoseconds since the epoch, to an offset from the first one so that it fits in a
+   * double.
+   */
   #sinceFirst(time: unknown): unknown {
     if (typeof time !== 'string' || !/^\d{16,}$/.test(time)) return time;
     this.#first ??= BigInt(time);
     return Number(BigInt(time) - this.#first);
   }
 
-  /** What others wrote, brought into order. */
+  /** Repairs the index and time of an external event. */
   #restamp(json: Json): void {
     const { index, time } = json;
     if (!Number.isSafeInteger(index) || (index as number) <= this.#index) delete json['index'];
@@ -228,7 +233,7 @@ export class HistoryParser implements RecordSink {
     const { process, type } = json;
     if (process === undefined)
       this.#refuse(
-        '"process" is missing, and not just one open operation can end like this: say which field tells whose it is with --map process=FIELD.',
+        '"process" is missing, and this event does not match exactly one open operation: specify the field with --map process=FIELD.',
       );
     if (
       !(typeof process === 'string' || (Number.isSafeInteger(process) && (process as number) >= 0))
@@ -244,7 +249,7 @@ export class HistoryParser implements RecordSink {
     this.#events.push(json as unknown as HistoryEvent);
   }
 
-  /** Does a client of another tool only say something, between its operations? */
+  /** Returns whether the event is just a log message that an external client emitted between operations. */
   #isRemark(json: Json): boolean {
     const { process, f } = json;
     if (!this.#foreign || this.#open.has(process as number | string)) return false;
@@ -253,11 +258,11 @@ export class HistoryParser implements RecordSink {
     return true;
   }
 
-  /** They are none if anybody invoked an operation of that name. */
+  /** Rejects supposed log messages if any process invoked an operation with the same name. */
   #settleRemarks(): void {
     for (const [name, { json, text, line }] of this.#remarks) {
       if (this.#events.some(({ f }) => f === name)) this.refuse(noneOpen(json), text, line);
-      this.note(`events "${name}" belong to no operation and were left out`);
+      this.note(`"${name}" events belong to no operation and were skipped`);
     }
   }
 
@@ -279,12 +284,10 @@ export class HistoryParser implements RecordSink {
       this.#draining.add(process);
     } else if (open !== undefined)
       this.#refuse(
-        `an "invoke" for process ${process}, whose "${open.event.f}" of line ${open.line} is still open.`,
+        `an "invoke" for process ${process}, whose "${open.event.f}" on line ${open.line} is still open.`,
       );
     if (typeof json['f'] !== 'string' || json['f'] === '')
-      this.#refuse(
-        `"f" is ${show(json['f'])}; expected the name of an operation, as read or write.`,
-      );
+      this.#refuse(`"f" is ${show(json['f'])}; expected an operation name such as read or write.`);
     this.#open.set(process, { event: json as unknown as HistoryEvent, line: this.#number });
   }
 
@@ -308,7 +311,7 @@ export class HistoryParser implements RecordSink {
       json['type'] = told ?? 'ok';
       if (meant === undefined)
         this.#refuse(
-          `an "ok" of "${open.f}" with ${show(said)}, but process ${process} asked for ${show(asked)} on line ${line}; what is written is the same in both.`,
+          `an "ok" of "${open.f}" with ${show(said)}, but process ${process} invoked it with ${show(asked)} on line ${line}; the written value must be the same in both.`,
         );
       json['value'] = meant;
     }
@@ -318,7 +321,7 @@ export class HistoryParser implements RecordSink {
   #sample(json: Json): FinalSample {
     this.#values(json);
     if (json['key'] === undefined || typeof json['node'] !== 'string')
-      this.#refuse('a final sample without "key" or "node".');
+      this.#refuse('a final sample must have "key" and "node".');
     if (json['type'] !== 'ok' && json['type'] !== 'fail')
       this.#refuse(`"type" is ${show(json['type'])}; expected "ok" or "fail".`);
     json['f'] = 'peek';
@@ -328,14 +331,11 @@ export class HistoryParser implements RecordSink {
   #refuse(why: string): never {
     const text = this.#text.slice(0, 1000).replaceAll(/[\t\r\n]\s*/g, ' ');
     const short = text.length > 100 ? `${text.slice(0, 99)}…` : text;
-    throw new UserError(
-      `${this.#name}, line ${this.#number}: ${why}`,
-      `The line: ${printable(short)}`,
-    );
+    throw new UserError(`${this.#name}, line ${this.#number}: ${why}`, `Line: ${printable(short)}`);
   }
 }
 
-/** What a fault did, with every field that ours have; undefined: it does not say what. */
+/** Converts a record to a nemesis event with all standard fields, or returns undefined if it names no action. */
 export function nemesisEvent(json: Json): NemesisEvent | undefined {
   const { f, value } = json;
   if (typeof f !== 'string') return undefined;
@@ -351,33 +351,33 @@ export function nemesisEvent(json: Json): NemesisEvent | undefined {
   return { ...json, type: 'info', value: whole } as unknown as NemesisEvent;
 }
 
-/** What a replica held at the end, as it is told to other tools. */
+/** Returns whether the record is a final replica sample that was exported as a nemesis event. */
 export function isSample({ process, f, value }: Json): boolean {
   return process === 'nemesis' && f === 'peek' && isObject(value) && 'node' in value;
 }
 
-/** Of so many times that go back. */
+/** Returns the note for timestamps that were clamped. */
 export function liftedNote(count: number): string {
-  const times = `${plural(count, 'time')} ${count === 1 ? 'goes back and was' : 'go back and were'} lifted`;
-  return `${times}; the order of the lines is the order of events`;
+  const times = `${plural(count, 'timestamp')} decreased and ${count === 1 ? 'was' : 'were'} clamped`;
+  return `${times}; the order of the lines defines the order of events`;
 }
 
 function noneOpen({ type, process }: Json): string {
-  const whose = process === undefined ? 'nobody' : `process ${show(process)}`;
-  return `an "${String(type)}" for ${whose}, which has no operation open.`;
+  const whose = process === undefined ? 'an unnamed process' : `process ${show(process)}`;
+  return `an "${String(type)}" for ${whose}, which has no open operation.`;
 }
 
-/** What the header says of reads of nil. */
+/** Returns the nil-read mode in the header, if it is valid. */
 export function nilReadIn({ nilRead }: HistoryHeader): 'any' | 'unset' | undefined {
   return nilRead === 'any' || nilRead === 'unset' ? nilRead : undefined;
 }
 
-/** What is read. */
+/** Lists the supported formats, for error messages. */
 export const KNOWN_FORMS =
-  "known are JSON, Jepsen's EDN, history.txt and logs, and tables with a row of names, also gzipped";
+  "the supported formats are JSON, Jepsen's EDN, history.txt and logs, and tables with a header row, each optionally gzipped";
 
-/** Said of a text without any event. */
-export const UNKNOWN_FORM = `no event is in this text: ${KNOWN_FORMS}.`;
+/** The error message for a text without any event. */
+export const UNKNOWN_FORM = `no events were found: ${KNOWN_FORMS}.`;
 
 const VALUES = 'null, a number up to 2^53, a string, {"b64": …}, or a list of these';
 
@@ -389,10 +389,10 @@ function isNames(x: unknown): x is string[] {
   return Array.isArray(x) && x.every((name) => typeof name === 'string');
 }
 
-/** Nesting deeper than this is no value of a history (and would overflow the stack of whoever walks it). */
+/** The maximum nesting depth of a value, which protects recursive code from stack overflows. */
 const DEPTH_MAX = 32;
 
-/** Is it something that a history may hold as a value? */
+/** Returns whether `x` is a valid history value. */
 export function isValue(x: unknown, depth = 0): x is Value {
   if (x === null || typeof x === 'string') return true;
   if (typeof x === 'number') return Math.abs(x) <= 2 ** 53;

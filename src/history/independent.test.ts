@@ -8,7 +8,7 @@ const KEYED = `{:process 0, :type :invoke, :f :read, :value [7 nil]}
 {:process 0, :type :ok, :f :read, :value [7 3]}
 {:process 1, :type :info, :f :cas, :value nil}`;
 
-test('tuples become keys, in completions that lack them too', () => {
+test('splits tuples into keys, including for completions that omit them', () => {
   const { history, split } = splitKeys(read(KEYED), 'auto');
   expect(split).toBe(true);
   expect(history.events).toMatchObject([
@@ -26,12 +26,12 @@ test.each([
   ['{:process 0, :type :invoke, :f :read, :value [[:r 0 nil] [:r 1 nil]]}'],
   ['{:process 0, :type :invoke, :f :write, :value [1 2], :key 3}'],
   [''],
-])('%s has none, unless told', (text) => {
+])('does not split %s unless forced', (text) => {
   expect(splitKeys(read(text), 'auto').split).toBe(false);
   expect(splitKeys(read(text), 'yes').split).toBe(true);
 });
 
-test('a read that asks with nothing has its key in the answer', () => {
+test('takes the key of a read without an argument from its result', () => {
   const told = (answer: string) =>
     read(`{:process 0, :type :invoke, :f :write, :value [7 3]}
 {:process 1, :type :invoke, :f :read, :value nil}
@@ -39,7 +39,7 @@ test('a read that asks with nothing has its key in the answer', () => {
 {:process 1, :type :ok, :f :read, :value ${answer}}`);
   const keyed = [{ key: 7 }, { key: 7, value: null }, { key: 7 }, { key: 7, value: 3 }];
   expect(splitKeys(told('[7 3]'), 'yes').history.events).toMatchObject(keyed);
-  // A register may hold pairs, but none with nil that nobody wrote.
+  // A register may hold pairs, but not a pair with nil that was never written.
   expect(splitKeys(told('[7 3]'), 'auto')).toMatchObject({ split: false, inDoubt: true });
   expect(splitKeys(told('[7 nil]'), 'auto')).toMatchObject({ split: true });
   expect(splitKeys(told('3'), 'auto')).toMatchObject({ split: false, inDoubt: false });
@@ -48,7 +48,9 @@ test('a read that asks with nothing has its key in the answer', () => {
 test.each([
   '{:process 0, :type :invoke, :f :cas, :value [1 2]}',
   '{:process 0, :type :invoke, :f :write, :value 4}',
-])('%s has none, and is refused where it should', (text) => {
+])('finds no keys in %s, and rejects it if splitting is forced', (text) => {
   expect(splitKeys(read(text), 'auto').split).toBe(false);
-  expect(() => splitKeys(read(text), 'yes')).toThrow(/event 0 holds .*, and no \[key value\]/);
+  expect(() => splitKeys(read(text), 'yes')).toThrow(
+    /event 0 has the value .*; expected \[key value\]/,
+  );
 });

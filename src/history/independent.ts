@@ -1,29 +1,32 @@
 /**
- * Histories of many keys as Jepsen writes them: the value of every operation is `[key value]`
- * (`jepsen.independent`). Here a key has a field of its own.
+ * Splits multi-key histories in Jepsen's format, in which the value of every operation is `[key value]`
+ * (`jepsen.independent`). In hermes, the key is a separate field.
  */
 import type { Value } from '../base/operation.ts';
 import { UserError } from '../base/user-error.ts';
 import type { History, HistoryEvent } from './event.ts';
 
-/** `auto`: split if every operation has the shape for it. */
+/** With `auto`, the history is split if every operation has the `[key value]` form. */
 export type Independent = 'auto' | 'yes' | 'no';
 
-/** Reads, by whatever name. */
+/** Matches the common names of a read. */
 const READ = /^(?:r|read|get)$/i;
 
 export interface Split {
   readonly history: History;
-  /** Were there keys in the values? */
+  /** Whether the values contained keys. */
   readonly split: boolean;
-  /** There may be some, and only whoever made the history knows. */
+  /** Whether the values may contain keys, which only the user can determine. */
   readonly inDoubt?: boolean;
 }
 
-/** The history with keys in their field. Throws a `UserError` where `yes` cannot be. */
+/**
+ * Moves the keys from the values to the `key` field. Throws a `UserError` if `independent` is `yes` and the values are
+ * not pairs.
+ */
 export function splitKeys(history: History, independent: Independent): Split {
   const found = independent === 'auto' ? keysIn(history.events) : independent;
-  if (found !== 'yes') return { history, split: false, inDoubt: found === 'in doubt' };
+  if (found !== 'yes') return { history, split: false, inDoubt: found === 'ambiguous' };
   if (independent === 'yes') refuseUnpaired(history.events);
   const keys = new Map<number | string, HistoryEvent['key']>();
   const events = askingForKeys(history.events).map((event): HistoryEvent => {
@@ -41,7 +44,7 @@ export function splitKeys(history: History, independent: Independent): Split {
   return { history: { ...history, events }, split: true };
 }
 
-/** Half of the operations under keys and half without would be another history than the one recorded. */
+/** Rejects a history in which only some operations have keys, because splitting it would change its meaning. */
 function refuseUnpaired(events: readonly HistoryEvent[]): void {
   const odd = events.find((event) => {
     const { type, f, value } = event;
@@ -51,27 +54,28 @@ function refuseUnpaired(events: readonly HistoryEvent[]): void {
   });
   if (odd === undefined) return;
   throw new UserError(
-    `--independent yes: the ${odd.f} of event ${odd.index} holds ${JSON.stringify(odd.value)}, and no [key value].`,
-    'Leave the flag out: values of that form are recognised by themselves.',
+    `--independent yes: the ${odd.f} at event ${odd.index} has the value ${JSON.stringify(odd.value)}; expected [key value].`,
+    'Omit the flag: values of that form are detected automatically.',
   );
 }
 
 /**
- * Do the values hold keys? Invocations tell. Where reads ask with nothing, as in tables of whole operations, their
- * answers may hold keys, or a register pairs. A pair with nil that nobody wrote is a key without a value.
+ * Determines from the invocations whether the values contain keys. If reads are invoked without a value, as in tables
+ * with one row per operation, a pair in a response may be a key and a value, or the value of one register. A pair that
+ * contains nil and was never written is a key without a value.
  */
-function keysIn(events: readonly HistoryEvent[]): 'yes' | 'no' | 'in doubt' {
+function keysIn(events: readonly HistoryEvent[]): 'yes' | 'no' | 'ambiguous' {
   if (versioned(events)) return 'no';
   if (looksIndependent(events.filter(({ type }) => type === 'invoke'))) return 'yes';
   const told = events.filter(({ type, f }) => type === (READ.test(f) ? 'ok' : 'invoke'));
   if (!looksIndependent(told) || told.some((event) => keyedBy(event)?.[0] === null)) return 'no';
   const nils = told.filter((event) => keyedBy(event)?.[1] === null);
-  return nils.length > 0 && nils.every(({ f }) => READ.test(f)) ? 'yes' : 'in doubt';
+  return nils.length > 0 && nils.every(({ f }) => READ.test(f)) ? 'yes' : 'ambiguous';
 }
 
 /**
- * Each holds a pair, none has a key already, and what a single register would hold (a read that asks with nothing, a
- * cas with two plain values, a list of micro-operations) occurs nowhere.
+ * Returns whether every event has a pair, no event has a key, and no value is typical of a single register (a read
+ * invoked with nil, a cas with two scalars, a list of micro-operations).
  */
 function looksIndependent(events: readonly HistoryEvent[]): boolean {
   return (
@@ -84,7 +88,7 @@ function looksIndependent(events: readonly HistoryEvent[]): boolean {
   );
 }
 
-/** Reads that ask with nothing ask for the key that their answer holds. */
+/** Copies the key from the response to the invocation of each read that was invoked with nil. */
 function askingForKeys(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
   const ends = new Map<HistoryEvent['process'], HistoryEvent>();
   const backwards = events.toReversed().map((event) => {
@@ -98,14 +102,14 @@ function askingForKeys(events: readonly HistoryEvent[]): readonly HistoryEvent[]
   return backwards.toReversed();
 }
 
-/** Key and value; a cas may have both of its values beside the key: `[key old new]`. */
+/** Returns the key and the value. A cas may list both of its values after the key: `[key old new]`. */
 function keyedBy({ f, value }: HistoryEvent): readonly [Value, Value] | undefined {
   if (f !== 'cas' || !Array.isArray(value) || value.length !== 3) return asPair(value);
   const [key, ...both] = value as readonly Value[];
   return [key as Value, both];
 }
 
-/** Undefined: it is no list of two. */
+/** Returns `undefined` unless the value is a list of two elements. */
 export function asPair(value: Value): readonly [Value, Value] | undefined {
   return Array.isArray(value) && value.length === 2
     ? (value as unknown as readonly [Value, Value])
@@ -113,8 +117,8 @@ export function asPair(value: Value): readonly [Value, Value] | undefined {
 }
 
 /**
- * The history without the versions that Jepsen's tests of etcd keep beside each value, as `[version value]`: nobody
- * knows them when he asks. Undefined: there are none.
+ * Removes the versions from the `[version value]` pairs of Jepsen's etcd tests, in which the version is unknown at
+ * invocation. Returns `undefined` if there are no versions.
  */
 export function withoutVersions(history: History): History | undefined {
   if (!versioned(history.events)) return undefined;
@@ -125,7 +129,7 @@ export function withoutVersions(history: History): History | undefined {
   return { ...history, events };
 }
 
-/** Does every invocation leave the place of a version empty? A cas holds both of its values behind it. */
+/** Returns whether the version is nil in every invocation. In a cas, the pair of values follows the version. */
 function versioned(events: readonly HistoryEvent[]): boolean {
   const asked = events.filter(({ type }) => type === 'invoke');
   return (
@@ -137,7 +141,7 @@ function versioned(events: readonly HistoryEvent[]): boolean {
   );
 }
 
-/** A key as histories name it. */
+/** Converts a value to a key. */
 export function asKey(value: Value): number | string {
   return typeof value === 'number' || typeof value === 'string' ? value : JSON.stringify(value);
 }

@@ -1,15 +1,18 @@
 /**
- * Keys that begin with values of their own: as writes that had ended before anything else began. Registers of
- * transactions stay as they are: who judges those has to know that no version is older.
+ * Represents per-key initial values as writes that complete before any other operation is invoked. Registers in
+ * transactions are left unchanged, because their checker must know that no version precedes the initial one.
  */
 import type { Value } from '../base/operation.ts';
 import { UserError } from '../base/user-error.ts';
 import type { History, HistoryEvent } from './event.ts';
 
-/** Value by key. */
+/** The initial value of each key. */
 export type Initials = Readonly<Record<string, Value>>;
 
-/** Throws a `UserError` for a key that the history does not have. `model`: the one that was named. */
+/**
+ * Prepends the initial writes. `model` is the model that the user specified. Throws a `UserError` for a key that does
+ * not occur in the history.
+ */
 export function withInitials(history: History, initials: Initials, model?: string): History {
   const { events } = history;
   const txns = events.some(({ f }) => f === 'txn');
@@ -19,7 +22,7 @@ export function withInitials(history: History, initials: Initials, model?: strin
     if (key === undefined)
       throw new UserError(
         `--init: the history has no key ${JSON.stringify(name)}.`,
-        `It has ${[...byName.keys()].slice(0, 10).join(', ')}${byName.size > 10 ? ', …' : ''}.`,
+        `Its keys are ${[...byName.keys()].slice(0, 10).join(', ')}${byName.size > 10 ? ', …' : ''}.`,
       );
     const op = txns ? { f: 'txn', value: microsOf(key, value) } : { f: 'write', key, value };
     return [
@@ -35,7 +38,7 @@ export function withInitials(history: History, initials: Initials, model?: strin
   return { ...history, events: [...first, ...others] };
 }
 
-/** All keys, by their names as text. */
+/** Returns all keys, indexed by their string form. */
 export function keysOf({ events }: History): ReadonlyMap<string, number | string> {
   const keys = keysOfTxns(events).filter((key) => key !== undefined);
   return new Map(keys.map((key) => [String(key), key]));
@@ -47,7 +50,7 @@ function appends({ value }: HistoryEvent): boolean {
   );
 }
 
-/** A list is appended element by element. */
+/** Returns the micro-operations that write a value. A list is appended one element at a time. */
 function microsOf(key: number | string, value: Value): Value {
   return Array.isArray(value)
     ? (value as readonly Value[]).map((element) => ['append', key, element])

@@ -1,26 +1,26 @@
 /**
- * The folders of Jepsen and Maelstrom: `store/TEST/TIME/` with `history.edn`, and links `latest` and `current` in
- * `store` and in `store/TEST`.
+ * Finds histories in the store directories of Jepsen and Maelstrom: `store/TEST/TIME/history.edn`, with the links
+ * `latest` and `current` in `store` and in `store/TEST`.
  */
 import { readdir, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { UserError } from '../base/user-error.ts';
 
-/** Files that hold all events of a test, the fullest first. */
+/** The files that contain all events of a test, most detailed first. */
 const HISTORIES = ['history.edn', 'history.edn.gz', 'history.txt', 'history.txt.gz', 'jepsen.log'];
-/** Files of a test that stand for it. */
+/** Other files of a test, which the user may specify instead of its history. */
 const BESIDE = new Set(['test.jepsen', 'results.edn', 'test.fressian', 'timeline.html']);
-/** `20260303T100000.000Z`, or with the offset of another time zone. */
+/** Matches `20260303T100000.000Z`, or the same with a time zone offset. */
 const RUN_NAME = /^\d{8}T\d{6}(\.\d+)?([+-]\d{4}|Z)?$/;
 
-/** Does this file stand for the test beside it? */
+/** Returns whether the file identifies the test in its directory. */
 export function standsForTest(path: string): boolean {
   return BESIDE.has(basename(path));
 }
 
 /**
- * The history in a folder of a test, else that of its latest test; undefined: there is none. Throws a `UserError`
- * where there is only Jepsen's binary file.
+ * Returns the history in a test directory, or that of the latest test below it, or `undefined` if there is none. Throws
+ * a `UserError` if only Jepsen's binary file exists.
  */
 export async function jepsenHistory(folder: string): Promise<string | undefined> {
   const names = new Set(await readdir(folder).catch(() => []));
@@ -33,7 +33,7 @@ export async function jepsenHistory(folder: string): Promise<string | undefined>
   return newest === undefined ? undefined : jepsenHistory(newest);
 }
 
-/** Folders of all tests of a store: those named by a time that hold a file which Jepsen writes. */
+/** Returns all test directories of a store, which are named by a timestamp and contain a file that Jepsen writes. */
 export async function jepsenRuns(store: string): Promise<string[]> {
   const named = await foldersNamed(RUN_NAME, store);
   const held = await Promise.all(named.map((dir) => readdir(dir).catch(() => [])));
@@ -42,25 +42,27 @@ export async function jepsenRuns(store: string): Promise<string[]> {
   );
 }
 
-/** The history of the test that a file stands for. Throws a `UserError` where there is none. */
+/** Returns the history in the same directory as a test file. Throws a `UserError` if there is none. */
 export async function historyBeside(path: string): Promise<string> {
   const found = await jepsenHistory(dirname(path));
   if (found === undefined)
     throw new UserError(
-      `${path} holds no events, and no history lies beside it.`,
-      'Give the history.edn that Jepsen writes.',
+      `${path} contains no events, and its directory contains no history.`,
+      'Specify the history.edn that Jepsen writes.',
     );
   return found;
 }
 
 function onlyBinary(path: string): UserError {
   return new UserError(
-    `${path} is Jepsen's own binary file, which only Jepsen reads, and no history.edn lies beside it.`,
-    `Write one in Jepsen's REPL: (jepsen.util/write-history! "history.edn" prn (:history (jepsen.store/load-jepsen-file "${path}")))`,
+    `${path} is in Jepsen's binary format, which only Jepsen can read, and its directory contains no history.edn.`,
+    `Export one in Jepsen's REPL: (jepsen.util/write-history! "history.edn" prn (:history (jepsen.store/load-jepsen-file "${path}")))`,
   );
 }
 
-/** Folders that are named so, in this one or one level below. `links`: links to folders count, too. */
+/**
+ * Returns the directories whose names match, up to two levels deep. If `links` is true, symbolic links are included.
+ */
 export async function foldersNamed(form: RegExp, folder: string, links = true): Promise<string[]> {
   const found: string[] = [];
   for (const name of await foldersIn(folder, links)) {
@@ -79,7 +81,7 @@ async function foldersIn(path: string, links: boolean): Promise<string[]> {
     .map(({ name }) => name);
 }
 
-/** Folders of runs by the times in their names. */
+/** Sorts run directories by the timestamps in their names, newest first. */
 export function newestFirst(dirs: readonly string[]): string[] {
   return dirs.toSorted((a, b) => (basename(a) < basename(b) ? 1 : -1));
 }

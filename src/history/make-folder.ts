@@ -1,11 +1,10 @@
-/** Folders with all that is missing above them. */
+/** Creates directories recursively. */
 import { mkdirSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 
 /**
- * Makes a folder, as `mkdir -p` does, and returns what was made, the outermost first. (Node's own
- * `recursive` never comes back from places where nothing can be made and the system answers ENOENT, as
- * /proc.) Throws what the system says.
+ * Creates a directory like `mkdir -p` and returns the created paths, outermost first. Node's `recursive` option is not
+ * used, because it loops forever where mkdir always fails with ENOENT, as in /proc. System errors are propagated.
  */
 export function makeFolder(path: string, mode = 0o777): string[] {
   const missing: string[] = [];
@@ -16,7 +15,7 @@ export function makeFolder(path: string, mode = 0o777): string[] {
       mkdirSync(folder, { mode });
       return true;
     } catch (error) {
-      // Somebody else was faster.
+      // Another process created it concurrently.
       if (isFolder(folder)) return false;
       throw error;
     }

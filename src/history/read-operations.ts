@@ -1,12 +1,12 @@
-/** The second reading of a history that was packed: its operations as objects, all or some. */
+/** Reads some or all operations of a columnar history again, as objects. */
 import type { HistoryEvent } from './event.ts';
 import { changed, readEvents } from './columnar/read-packed.ts';
 import { type ReadOptions, readHistory } from './read.ts';
 
 /**
- * The operations with these event numbers (of their invocations), in order, of `all` that there are. A few
- * are picked out of the file; most of them come faster with the others. Throws a `UserError` if the file is
- * another one by now.
+ * Returns, in order, the operations whose invocations have the given event indices. `all` is the total number of
+ * operations. A few operations are extracted selectively, but for a majority it is faster to parse the whole file.
+ * Throws a `UserError` if the file has changed.
  */
 export async function readOperations(
   path: string,

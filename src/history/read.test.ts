@@ -14,8 +14,8 @@ const text = (...lines: string[]) => `${lines.join('\n')}\n`;
 
 const dir = testFolder();
 
-describe('a sound file', () => {
-  test('is read with its unknown fields; missing numbers, times, names come from the order', () => {
+describe('a well-formed file', () => {
+  test('keeps unknown fields, and missing indices, times and names are derived from the event order', () => {
     const { history, notes } = parseHistory(text(HEADER, invoke(0, ',"colour":"red"'), ok(0)));
     expect(notes).toEqual([]);
     expect(history.header).toEqual({ hermes: 1, workload: 'register' });
@@ -34,12 +34,12 @@ describe('a sound file', () => {
     ]);
   });
 
-  test('may lack the header, and may end in a torn line: both are noted', () => {
+  test('may lack the header and may end in a truncated line, with a note for each', () => {
     const { history, notes } = parseHistory(`${invoke(0)}\n{"process":0,"ty`, 'h.jsonl');
     expect(history.events).toHaveLength(1);
     expect(notes).toEqual([
-      'h.jsonl: line 2 is torn (the recorder was stopped while writing it) and was left out',
-      'h.jsonl: no header line; model and initial value come from the flags',
+      'h.jsonl: line 2 is truncated (the recorder was stopped while writing it) and was skipped',
+      'h.jsonl: no header line; the model and initial value are taken from the flags',
     ]);
   });
 
@@ -47,7 +47,7 @@ describe('a sound file', () => {
     expect(parseHistory(`${HEADER}\n${invoke(0)}\n${ok(0)}`).history.events).toHaveLength(2);
   });
 
-  test('keeps nemesis events and final samples apart', () => {
+  test('separates nemesis events and final samples from operations', () => {
     const { history } = parseHistory(
       text(
         HEADER,
@@ -73,7 +73,7 @@ describe('a sound file', () => {
     ]);
   });
 
-  test('is the same in whatever blocks it comes', async () => {
+  test('gives the same result for any block boundaries', async () => {
     const path = join(dir, 'history.jsonl');
     const lines = [HEADER];
     for (let i = 0; i < 20_000; i++) lines.push(invoke(i % 9, `,"note":"käse ${i}"`), ok(i % 9));
@@ -81,21 +81,21 @@ describe('a sound file', () => {
     const read = await readHistory(path);
     expect(read).toEqual(parseHistory(text(...lines)));
     expect(read.history.events).toHaveLength(40_000);
-    await expect(readHistory(join(dir, 'none'))).rejects.toThrow('there is no file');
-    await expect(readHistory(dir)).rejects.toThrow('is a folder');
+    await expect(readHistory(join(dir, 'none'))).rejects.toThrow('does not exist');
+    await expect(readHistory(dir)).rejects.toThrow('is a directory');
   });
 });
 
-describe('what is wrong is said with file and line', () => {
+describe('errors report the file and the line', () => {
   test.each([
-    [[HEADER, ok(3)], 'history.jsonl, line 2: an "ok" for process 3, which has no operation open.'],
+    [[HEADER, ok(3)], 'history.jsonl, line 2: an "ok" for process 3, which has no open operation.'],
     [
       [invoke(1), invoke(1)],
-      'line 2: an "invoke" for process 1, whose "write" of line 1 is still open.',
+      'line 2: an "invoke" for process 1, whose "write" on line 1 is still open.',
     ],
-    [[HEADER, 'nonsense', ok(1)], 'line 2: this is no JSON object'],
-    [[HEADER, '[1]', ok(1)], 'line 2: this is no JSON object'],
-    [[invoke(1, ',"time":9'), ok(1, ',"time":8')], 'line 2: the time goes back from 9 to 8'],
+    [[HEADER, 'nonsense', ok(1)], 'line 2: expected a JSON object'],
+    [[HEADER, '[1]', ok(1)], 'line 2: expected a JSON object'],
+    [[invoke(1, ',"time":9'), ok(1, ',"time":8')], 'line 2: the time decreases from 9 to 8'],
     [[invoke(1, ',"time":"noon"')], 'line 1: "time" is "noon"; expected nanoseconds'],
     [[invoke(1, ',"index":1.5')], '"index" is 1.5'],
     [[invoke(1, ',"index":7'), ok(1, ',"index":7')], 'line 2: "index" is 7 after 7'],
@@ -106,7 +106,7 @@ describe('what is wrong is said with file and line', () => {
     [['{"process":-1,"type":"invoke","f":"read"}'], '"process" is -1'],
     [
       ['{"type":"invoke","f":"read"}', '{"type":"invoke","f":"read"}', '{"type":"ok","value":1}'],
-      'line 3: "process" is missing, and not just one open operation can end like this',
+      'line 3: "process" is missing, and this event does not match exactly one open operation',
     ],
     [['{"process":1,"type":"invoke"}'], '"f" is missing'],
     [[HEADER, '{"process":1,"type":"invoke","f":"read","key":{}}'], '"key" is {}'],
@@ -118,21 +118,21 @@ describe('what is wrong is said with file and line', () => {
     [[invoke(1), ok(1, ',"key":4')], '"key" is 4, but process 1 invoked 1'],
     [
       [invoke(1, ',"value":3'), ok(1, ',"value":4')],
-      'line 2: an "ok" of "write" with 4, but process 1 asked for 3 on line 1; what is written is the same in both.',
+      'line 2: an "ok" of "write" with 4, but process 1 invoked it with 3 on line 1; the written value must be the same in both.',
     ],
-    [['{"hermes":2}'], 'format version 2; this program reads version 1'],
+    [['{"hermes":2}'], 'unsupported format version 2; expected version 1'],
     [['{"hermes":1,"initial":false}'], '"initial" is false'],
-    [[HEADER, HEADER], 'line 2: a header stands on the first line only'],
-    [['{"process":"final","type":"ok","value":3}'], 'a final sample without "key" or "node"'],
+    [[HEADER, HEADER], 'line 2: a header is allowed only on the first line'],
+    [['{"process":"final","type":"ok","value":3}'], 'a final sample must have "key" and "node"'],
     [['{"process":"final","type":"info","key":1,"node":"n1"}'], 'expected "ok" or "fail"'],
-    [['{"process":"nemesis","type":"info"}'], 'expected what the nemesis did'],
+    [['{"process":"nemesis","type":"info"}'], 'expected the name of a nemesis action'],
   ])('%j', (lines, message) => {
     expect(() => parseHistory(text(...lines))).toThrow(UserError);
     expect(() => parseHistory(text(...lines))).toThrow(message);
   });
 });
 
-test('on garbage: a history or a UserError, nothing else', () => {
+test('arbitrary input gives a history or a UserError', () => {
   const field = fc.oneof(
     fc.constantFrom('invoke', 'ok', 'fail', 'info', 'nemesis', 'final', 1, 2, null),
     fc.jsonValue(),
@@ -178,13 +178,16 @@ test('on garbage: a history or a UserError, nothing else', () => {
 test.each([
   ['PK\x03\x04\0\0history.edn', 'a zip archive', 'unzip -p'],
   ['PK\x03\x04\0\0xl/workbook.xml', 'a spreadsheet', 'as CSV'],
-  ['\xFD7zXZ\0\0', 'packed by xz', 'xzcat'],
-  ['(\xB5/\xFD\x24', 'packed by zstd', 'zstdcat'],
+  ['\xFD7zXZ\0\0', 'compressed with xz', 'xzcat'],
+  ['(\xB5/\xFD\x24', 'compressed with zstd', 'zstdcat'],
   [`${'h.edn'.padEnd(257, '\0')}ustar`, 'a tar archive', 'tar -xOf'],
-])('of a file that has to be opened the command is told: %j', async (bytes, what, way) => {
-  const path = join(dir, 'brought');
-  await writeFile(path, Buffer.from(bytes, 'latin1'));
-  const read = readHistory(path);
-  await expect(read).rejects.toThrow(`brought is ${what}.`);
-  await expect(read).rejects.toMatchObject({ hint: expect.stringContaining(way) as string });
-});
+])(
+  'the error for an unsupported container suggests how to extract it: %j',
+  async (bytes, what, way) => {
+    const path = join(dir, 'brought');
+    await writeFile(path, Buffer.from(bytes, 'latin1'));
+    const read = readHistory(path);
+    await expect(read).rejects.toThrow(`brought is ${what}.`);
+    await expect(read).rejects.toMatchObject({ hint: expect.stringContaining(way) as string });
+  },
+);

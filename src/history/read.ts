@@ -1,11 +1,11 @@
 /**
- * Reads histories: total, and exact about what is wrong.
+ * Reads history files.
  *
- * JSON lines (ours), Jepsen's EDN in all its shapes, one JSON array (elle-cli), logs of Jepsen runs
- * (Porcupine's etcd histories), tables (CSV), each also gzipped; the format is told from how the file
- * begins. Whatever the bytes, the answer is a history or a `UserError` with file, line, what was found
- * and what was expected. A torn end (the program died while it wrote) is dropped with a note. Fields that
- * are not known are kept.
+ * The supported formats are hermes JSON Lines, all variants of Jepsen's EDN, a JSON array (elle-cli), Jepsen logs
+ * (Porcupine's etcd histories) and tables (CSV), each optionally compressed with gzip. The format is detected from the
+ * start of the file. For any input, the result is either a history or a `UserError` that gives the file, the line, what
+ * was found and what was expected. A truncated last record, left by a crash of the writer, is dropped with a note.
+ * Unknown fields are preserved.
  */
 import { basename } from 'node:path';
 import { capital } from '../base/figures.ts';
@@ -28,11 +28,11 @@ import type { TimedOut } from './timed-out.ts';
 import { LegacyText, eachText, takingBytes } from './text-blocks.ts';
 
 export interface ReadOptions {
-  /** A table: which column is what. Default: by its first row. */
+  /** Maps fields to the columns of a table. By default, the mapping is inferred from the first row. */
   readonly map?: ColumnMap | undefined;
-  /** What a failure by time-out says. Default: that it failed. */
+  /** How to interpret a failure that reports a timeout. By default, it is a definite failure. */
   readonly timedOut?: TimedOut | undefined;
-  /** Told how many bytes of the file were read, and how many it has. */
+  /** Receives the number of bytes read and the size of the file. */
   readonly onRead?: Between | undefined;
 }
 
@@ -45,7 +45,7 @@ export async function readHistory(path: string, options: ReadOptions = {}): Prom
   }
   try {
     const read = await readAs(path, options, true);
-    const note = `${basename(path)}: it is no UTF-8, and was read as Windows-1252; other letters may look odd, but stay apart`;
+    const note = `${basename(path)}: the file is not valid UTF-8 and was read as Windows-1252; non-ASCII characters may be displayed incorrectly, but remain distinct`;
     return { ...read, notes: [note, ...read.notes] };
   } catch (error) {
     throw readable(path, error);
@@ -58,7 +58,7 @@ async function readAs(path: string, options: ReadOptions, legacy: boolean): Prom
   return found();
 }
 
-/** The same from text, as if it stood in a file of that name. Throws a `UserError`. */
+/** Parses a history from a string, as if it were a file with the given name. Throws a `UserError`. */
 export function parseHistory(
   text: string,
   name = 'history.jsonl',
@@ -70,15 +70,15 @@ export function parseHistory(
 }
 
 const NEWLINE = 0x0a;
-/** Bytes that tell the format. */
+/** The number of bytes used to detect the format. */
 const SNIFFED = 4096;
 
-/** What takes the text of a history, and what was found when all was taken. */
+/** Returns a consumer for the text of a history, and a function that returns the result after the last block. */
 function reading(path: string, options: ReadOptions): { take: Take; found: () => ReadHistory } {
   const begins = (begin: string): FrontEnd => {
     refuseContainer(begin, path);
     if (begin.includes('\0'))
-      throw new UserError(`${path} is no text, and so no history.`, `${capital(KNOWN_FORMS)}.`);
+      throw new UserError(`${path} is a binary file, not a history.`, `${capital(KNOWN_FORMS)}.`);
     return frontEnd(formatIn(path, begin, options.map), basename(path), options);
   };
   let front: FrontEnd | undefined;
@@ -94,7 +94,7 @@ function reading(path: string, options: ReadOptions): { take: Take; found: () =>
   return { take, found: () => history as ReadHistory };
 }
 
-/** Takes whole lines, then what stands after the last line break. */
+/** Consumes complete lines, and then the text after the last line break. */
 interface FrontEnd {
   lines(text: string): void;
   finish(last: string): ReadHistory;
@@ -118,7 +118,7 @@ function frontEnd(format: Format, name: string, { map, timedOut }: ReadOptions):
   };
 }
 
-/** Reads one format of others. */
+/** A reader for one external format. */
 interface FormatReader {
   push(text: string): void;
   finish(): void;
@@ -160,7 +160,7 @@ function atOnce(read: (text: string) => void): FormatReader {
   return { push: (text) => void (all += text), finish: () => read(all) };
 }
 
-/** Lines without their breaks. */
+/** Calls `take` with each line, without its line break. */
 function eachLine(text: string, take: (line: string) => void): void {
   const lines = text.split('\n');
   if (lines.at(-1) === '') lines.pop();
@@ -170,8 +170,8 @@ function eachLine(text: string, take: (line: string) => void): void {
 function readable(path: string, error: unknown): unknown {
   if (error instanceof UserError) return error;
   const { code } = error as NodeJS.ErrnoException;
-  if (code === 'ENOENT') return new UserError(`there is no file ${path}.`);
+  if (code === 'ENOENT') return new UserError(`the file ${path} does not exist.`);
   if (code === 'EISDIR')
-    return new UserError(`${path} is a folder.`, 'Name the history file in it.');
+    return new UserError(`${path} is a directory.`, 'Specify the history file in it.');
   return code === undefined ? error : fileError(path, 'read', error);
 }

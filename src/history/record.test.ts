@@ -22,7 +22,7 @@ test('an operation is invoked before its function runs and completed after it', 
   expect(done?.time).toBeGreaterThanOrEqual(invoked?.time as number);
 });
 
-test('operations of several clients overlap as they did', async () => {
+test('concurrent operations of several clients overlap in the history', async () => {
   const { run, history } = record();
   let release: () => void = () => {};
   const open = run(0, write(1), () => new Promise<void>((resolve) => (release = resolve)));
@@ -37,7 +37,7 @@ test('operations of several clients overlap as they did', async () => {
   ]);
 });
 
-test('after an unknown outcome a client goes on under a number that nobody has used', async () => {
+test('a client continues with an unused process id after an indeterminate operation', async () => {
   const { run, history } = record();
   await run(1, read, async () => 0);
   await expect(run(0, write(1), () => Promise.reject(new Error('reset')))).rejects.toThrow('reset');
@@ -48,7 +48,7 @@ test('after an unknown outcome a client goes on under a number that nobody has u
   expect(processes).toEqual([1, 0, 2, 3, 2]);
 });
 
-test('what definitely did not happen keeps the client its number', async () => {
+test('a client keeps its process id after a definite failure', async () => {
   const { run, history } = record();
   const cas: Op = { f: 'cas', key: 1, value: [1, 2] };
   const refuse = (): Promise<number> => Promise.reject(new Definite('mismatch', 5));
@@ -58,10 +58,12 @@ test('what definitely did not happen keeps the client its number', async () => {
   expect(history.events[2]).toMatchObject({ type: 'invoke', process: 0 });
 });
 
-test('a client has one operation open at a time', async () => {
+test('a client can have only one pending operation', async () => {
   const { run, history } = record();
   const first = run(0, write(1), async () => {});
-  await expect(run(0, write(2), async () => {})).rejects.toThrow('client 0 has an operation open');
+  await expect(run(0, write(2), async () => {})).rejects.toThrow(
+    'client 0 already has a pending operation',
+  );
   await first;
   expect(history.events).toHaveLength(2);
 });

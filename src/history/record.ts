@@ -1,6 +1,4 @@
-/**
- * `record()`: a history from a test of one's own, where the operations are the test's own code.
- */
+/** Implements `record()`, which records a history from operations that a user's own test performs. */
 import { outcomeOfAnswer, outcomeOfThrown } from '../base/answer.ts';
 import type { Op, Value } from '../base/operation.ts';
 import { within } from '../base/within.ts';
@@ -9,26 +7,27 @@ import { recordInMemory } from './recorder.ts';
 
 export interface Recording {
   /**
-   * Runs `f` as one operation of a client and records it: what it returns is the value of a read, the
-   * result of others. A `Definite` that it throws says that nothing happened, any other error that
-   * nobody knows (of a read: nothing); either is thrown on. A client has one operation open at a time:
-   * a second is a `TypeError`. After an unknown outcome it goes on under a number nobody has used.
+   * Runs `f` as one operation of a client and records it. The return value of `f` becomes the value of a read, or the
+   * result of any other operation. If `f` throws a `Definite`, the operation is recorded as failed. Any other error
+   * makes it indeterminate, except that a read is recorded as failed. In both cases the error is rethrown. A client can
+   * have only one pending operation; starting a second one throws a `TypeError`. After an indeterminate operation, the
+   * client continues with an unused process id.
    */
   run<T extends Value | void>(client: number, op: Op, f: () => Promise<T>): Promise<T>;
-  /** Everything so far. It grows as operations are recorded. */
+  /** The history so far, which grows as operations are recorded. */
   readonly history: History;
 }
 
-/** An empty recording. Time is the process's monotonic clock, from now on. */
+/** Creates an empty recording. Times are measured from this call with the monotonic clock of the process. */
 export function record(): Recording {
   const began = process.hrtime.bigint();
   const recorder = recordInMemory({ nowNs: () => Number(process.hrtime.bigint() - began) });
-  /** The number in the history of each client of the test. */
+  /** Maps each client to its current process id. */
   const numbers = new Map<number, number>();
   const used = new Set<number>();
   const busy = new Set<number>();
 
-  /** The test's own number as long as nobody has it; otherwise the next that nobody has used. */
+  /** Returns the client's own number if it is unused, and otherwise the next unused one. */
   const fresh = (client: number): number => {
     let free = client;
     while (used.has(free)) free += 1;
@@ -39,7 +38,7 @@ export function record(): Recording {
   return {
     history: recorder.history,
     async run<T extends Value | void>(client: number, op: Op, f: () => Promise<T>): Promise<T> {
-      if (busy.has(client)) throw new TypeError(`client ${client} has an operation open already`);
+      if (busy.has(client)) throw new TypeError(`client ${client} already has a pending operation`);
       busy.add(client);
       const number = within(numbers, client, () => fresh(client));
       const invocation = recorder.invoke(number, op);

@@ -11,13 +11,13 @@ const dir = testFolder();
 let files = 0;
 const freshPath = (): string => join(dir, `${++files}.jsonl`);
 
-/** A clock that ticks by ten at every look. */
+/** Returns a clock that advances by ten on every call. */
 function ticking(): () => number {
   let now = 0;
   return () => (now += 10);
 }
 
-test('what is recorded is what is read back, in order, with every field', async () => {
+test('recorded events are read back in order with all fields', async () => {
   const path = freshPath();
   const recorder = await openRecorder({
     path,
@@ -57,7 +57,7 @@ test('what is recorded is what is read back, in order, with every field', async 
   expect(history.nemesis[0]).toMatchObject({ index: 2, time: 30 });
 });
 
-test('the header is on disk at once, events soon after, without a flush', async () => {
+test('the header is written immediately, and events are written soon without a flush', async () => {
   const path = freshPath();
   const recorder = await openRecorder({ path, nowNs: ticking() });
   expect(await readFile(path, 'utf8')).toBe('{"hermes":1}\n');
@@ -66,7 +66,7 @@ test('the header is on disk at once, events soon after, without a flush', async 
   await recorder.close();
 });
 
-test('many events in one turn arrive whole and in order', async () => {
+test('many events recorded in one tick are written completely and in order', async () => {
   const path = freshPath();
   const recorder = await openRecorder({ path, nowNs: ticking() });
   for (let i = 0; i < 10_000; i++) {
@@ -81,7 +81,7 @@ test('many events in one turn arrive whole and in order', async () => {
   await recorder.close();
 });
 
-test('a clock that steps back does not make times go back', async () => {
+test('timestamps do not decrease when the clock goes backward', async () => {
   const times = [50, 20, 60];
   const recorder = await openRecorder({ nowNs: () => times.shift() ?? 0 });
   const op = recorder.invoke(0, { f: 'read', key: 1, value: null });
@@ -90,17 +90,17 @@ test('a clock that steps back does not make times go back', async () => {
   expect(recorder.history.events.map((e) => e.time)).toEqual([50, 50, 60]);
 });
 
-test('a history is never written over', async () => {
+test('an existing history is never overwritten', async () => {
   const path = freshPath();
   await (await openRecorder({ path, nowNs: ticking() })).close();
-  await expect(openRecorder({ path, nowNs: ticking() })).rejects.toThrow('exists already');
+  await expect(openRecorder({ path, nowNs: ticking() })).rejects.toThrow('already exists');
   await expect(openRecorder({ path: join(dir, 'no', 'x'), nowNs: ticking() })).rejects.toThrow(
     'cannot be written',
   );
 });
 
 test.runIf(existsSync('/dev/full'))(
-  'a full disk is said once and clearly, and nothing hangs',
+  'a full disk is reported once and does not block the recorder',
   async () => {
     const told: string[] = [];
     const writer = new BatchWriter(await open('/dev/full', 'a'), 'history.jsonl', (error) =>

@@ -1,10 +1,10 @@
 /**
- * The one ordered writer of a history.
+ * The single writer of a history, which determines the order of its events.
  *
- * Events are numbered and stamped when they are recorded and kept in memory for the check after the
- * run; text is made and written in batches, off the path of the operations. Batches go out one after
- * the other, so that whatever is on disk when the program dies is a prefix of the run, and any prefix
- * is a sound history (its open operations are unknown).
+ * Events receive an index and a timestamp when they are recorded, and are kept in memory for the check after the run.
+ * They are serialized and written in batches, off the critical path of the operations. Batches are written
+ * sequentially, so after a crash the file contains a prefix of the run. Every prefix is a valid input, in which the
+ * pending operations are indeterminate.
  */
 import type { NodeName, Op, Outcome, Value } from '../base/operation.ts';
 import type { UserError } from '../base/user-error.ts';
@@ -12,17 +12,17 @@ import { type BatchWriter, openWriter } from './batch-writer.ts';
 import type { FinalSample, History, HistoryEvent, HistoryHeader, NemesisEvent } from './event.ts';
 
 export interface RecorderOptions {
-  /** `history.jsonl`; absent: in memory only. Must not exist yet. */
+  /** The path of `history.jsonl`, which must not exist yet. If absent, the history is kept only in memory. */
   readonly path?: string;
-  /** Written as the first line; `hermes: 1` is added. */
+  /** Written as the first line, with `hermes: 1` added. */
   readonly header?: Omit<HistoryHeader, 'hermes'>;
-  /** The one clock: nanoseconds since the run began, whole, never decreasing. */
+  /** The only time source. Returns the nanoseconds since the start of the run as a nondecreasing integer. */
   nowNs(): number;
-  /** Called once, when the file can no longer be written; recording goes on in memory. */
+  /** Called once if the file can no longer be written. Recording continues in memory. */
   onError?(error: UserError): void;
 }
 
-/** A peek as the final phase reports it; number, time and `process` are added. */
+/** A sample from the final phase. The recorder adds the index, the time and `process`. */
 export type FinalReport = Omit<FinalSample, 'index' | 'process' | 'f' | 'time'>;
 
 /** Opens the file and writes the header. Throws a `UserError` if that is not possible. */
@@ -35,13 +35,13 @@ export async function openRecorder(options: RecorderOptions): Promise<Recorder> 
   return new Recorder(header, options, writer);
 }
 
-/** A recorder without a file. */
+/** Creates a recorder that writes no file. */
 export function recordInMemory(options: Pick<RecorderOptions, 'header' | 'nowNs'>): Recorder {
   return new Recorder({ hermes: 1, ...options.header }, options, undefined);
 }
 
 export class Recorder {
-  /** Everything recorded so far. The arrays are live: they grow while the run goes on. */
+  /** The history so far. Its arrays grow while the run continues. */
   readonly history: History;
   readonly #events: HistoryEvent[] = [];
   readonly #nemesis: NemesisEvent[] = [];
@@ -57,7 +57,7 @@ export class Recorder {
     this.history = { header, events: this.#events, nemesis: this.#nemesis, final: this.#final };
   }
 
-  /** An operation is about to be sent: call before its first byte leaves. Returns the event. */
+  /** Records an invocation and returns the event. Call this before the first byte of the request is sent. */
   invoke(process: number, op: Op, node?: NodeName): HistoryEvent {
     return this.#client(
       {
@@ -73,7 +73,10 @@ export class Recorder {
     );
   }
 
-  /** It ended: call after the last byte of the reply was read, once, with what `invoke` returned. */
+  /**
+   * Records a completion. Call this once, with the event that `invoke` returned, after the last byte of the response
+   * has been read.
+   */
   complete(invocation: HistoryEvent, outcome: Outcome): HistoryEvent {
     const { process, f, key, node } = invocation;
     const value: Value = outcome.type === 'ok' ? outcome.value : invocation.value;
@@ -96,7 +99,10 @@ export class Recorder {
     return this.#client(event, node);
   }
 
-  /** `start partition` before a fault is applied, `stop partition` after it was undone. */
+  /**
+   * Records a nemesis event, such as `start partition` before a fault is injected or `stop partition` after it is
+   * healed.
+   */
   nemesis(f: string, value: NemesisEvent['value']): NemesisEvent {
     const event: NemesisEvent = {
       index: this.#index++,
@@ -111,7 +117,7 @@ export class Recorder {
     return event;
   }
 
-  /** What a replica holds of a key at the end. */
+  /** Records the final value of a key on one replica. */
   final(report: FinalReport): FinalSample {
     const sample: FinalSample = {
       index: this.#index++,
@@ -125,12 +131,16 @@ export class Recorder {
     return sample;
   }
 
-  /** Resolves when everything recorded so far is with the kernel. Throws what `onError` was told. */
+  /**
+   * Resolves when all recorded events have been passed to the kernel. Throws the error that `onError` received, if any.
+   */
   async flush(): Promise<void> {
     await this.#writer?.flush();
   }
 
-  /** Flushes, closes. Nothing may be recorded afterwards. Idempotent. Throws as `flush` does. */
+  /**
+   * Flushes and closes the file. Nothing may be recorded afterwards. This method is idempotent and throws like `flush`.
+   */
   async close(): Promise<void> {
     await this.#writer?.close();
   }
@@ -142,7 +152,7 @@ export class Recorder {
     return full;
   }
 
-  /** Times never decrease, even if a clock should once step back by its own rounding. */
+  /** Returns a timestamp that never decreases, even if rounding makes the clock go backward. */
   #now(): number {
     this.#time = Math.max(this.#time, Math.round(this.#nowNs()));
     return this.#time;

@@ -1,10 +1,10 @@
-/** Pieces come back as they were; where there is no room, a sentence says what to do. */
+/** Tests that chunks are read back unchanged, and that a lack of space is reported with a hint. */
 import { afterEach, expect, test, vi } from 'vitest';
 import { ScratchFile } from './scratch-file.ts';
 
 afterEach(() => vi.unstubAllEnvs());
 
-test('pieces are read again in any order', () => {
+test('chunks can be read back in any order', () => {
   const file = new ScratchFile();
   const pieces = [1, 2, 3].map((x) => Int32Array.of(x, -x, 0x7fff_ffff));
   const numbers = pieces.map((piece) => file.add(piece));
@@ -16,9 +16,9 @@ test('pieces are read again in any order', () => {
   file.close();
 });
 
-test('a folder that cannot be written is named, with the way to another one', () => {
+test('the error for an unwritable directory names it and suggests TMPDIR', () => {
   vi.stubEnv('TMPDIR', '/no/such/folder');
   expect(() => new ScratchFile()).toThrow(
-    'so large a history needs room in /no/such/folder: no such file or directory.',
+    'a history of this size needs temporary space in /no/such/folder: no such file or directory.',
   );
 });

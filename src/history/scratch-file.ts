@@ -1,6 +1,6 @@
 /**
- * Room on a disk for pieces of equal size, while the process lives. The file has no name, so nothing is left of it,
- * however the process ends.
+ * Temporary disk storage for chunks of equal size. The file is unlinked immediately, so it disappears however the
+ * process exits.
  */
 import { randomUUID } from 'node:crypto';
 import {
@@ -17,7 +17,9 @@ import { join } from 'node:path';
 import { reasonOf } from '../base/file-error.ts';
 import { UserError } from '../base/user-error.ts';
 
-/** The folder for large files of a moment: /tmp lies in memory on many machines, /var/tmp on a disk. */
+/**
+ * Returns the directory for large temporary files. /var/tmp is preferred, because /tmp is in memory on many machines.
+ */
 export function roomyFolder(): string {
   if (process.env['TMPDIR'] !== undefined) return tmpdir();
   try {
@@ -42,16 +44,16 @@ export class ScratchFile {
     });
   }
 
-  /** Answers with the number of the piece. Throws a `UserError` where the disk is full. */
+  /** Appends a chunk and returns its index. Throws a `UserError` if the disk is full. */
   add(piece: Int32Array): number {
     this.#trying(() => writeFileSync(this.#file, piece));
     return this.#pieces++;
   }
 
-  /** Reads a piece into one of the same size. */
+  /** Reads a chunk into an array of the same size. */
   read(piece: number, into: Int32Array): void {
     const read = readSync(this.#file, into, 0, into.byteLength, piece * into.byteLength);
-    if (read !== into.byteLength) throw new Error(`a piece ended after ${read} bytes`);
+    if (read !== into.byteLength) throw new Error(`short read of a chunk: got ${read} bytes`);
   }
 
   close(): void {
@@ -63,8 +65,8 @@ export class ScratchFile {
       return act();
     } catch (error) {
       throw new UserError(
-        `so large a history needs room in ${this.#folder}: ${reasonOf(error)}.`,
-        'Free some space there, or name another folder, as in TMPDIR=/home/me hermes check …',
+        `a history of this size needs temporary space in ${this.#folder}: ${reasonOf(error)}.`,
+        'Free some space there, or specify another directory, as in TMPDIR=/home/me hermes check …',
       );
     }
   }

@@ -1,4 +1,4 @@
-/** What comes through a pipe is found as a file, and gone when the process is. */
+/** Tests that piped input is copied to a file, which is removed when the process exits. */
 import { execFileSync, spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync } from 'node:fs';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -9,7 +9,7 @@ import { locate } from './store.ts';
 
 const HISTORY = '{"hermes":1}\n{"process":0,"type":"invoke","f":"read"}\n';
 
-test.skipIf(process.platform === 'win32')('a pipe becomes a file', async () => {
+test.skipIf(process.platform === 'win32')('piped input is copied to a file', async () => {
   const dir = await mkdtemp(join(tmpdir(), 'hermes-spool-'));
   const pipe = join(dir, 'pipe');
   execFileSync('mkfifo', [pipe]);
@@ -19,41 +19,47 @@ test.skipIf(process.platform === 'win32')('a pipe becomes a file', async () => {
   await rm(dir, { recursive: true });
 });
 
-test.skipIf(process.platform === 'win32')('its file goes away with the process', async () => {
-  const module = new URL('store.ts', import.meta.url).href;
-  const script = `import { locate } from ${JSON.stringify(module)};
+test.skipIf(process.platform === 'win32')(
+  'the file is removed when the process exits',
+  async () => {
+    const module = new URL('store.ts', import.meta.url).href;
+    const script = `import { locate } from ${JSON.stringify(module)};
     console.log((await locate('-', '.')).history); setInterval(() => {}, 1000);`;
-  const child = spawn(process.execPath, ['--input-type=module', '-e', script]);
-  child.stdin.end(HISTORY);
-  const path = await new Promise<string>((resolve) =>
-    child.stdout.once('data', (text: Buffer) => resolve(text.toString().trim())),
-  );
-  expect(await readFile(path, 'utf8')).toBe(HISTORY);
-  const ended = new Promise((resolve) => child.once('exit', resolve));
-  child.kill('SIGTERM');
-  expect(await ended).toBe(143);
-  expect(existsSync(path)).toBe(false);
-});
+    const child = spawn(process.execPath, ['--input-type=module', '-e', script]);
+    child.stdin.end(HISTORY);
+    const path = await new Promise<string>((resolve) =>
+      child.stdout.once('data', (text: Buffer) => resolve(text.toString().trim())),
+    );
+    expect(await readFile(path, 'utf8')).toBe(HISTORY);
+    const ended = new Promise((resolve) => child.once('exit', resolve));
+    child.kill('SIGTERM');
+    expect(await ended).toBe(143);
+    expect(existsSync(path)).toBe(false);
+  },
+);
 
-test.skipIf(process.platform !== 'linux')('a redirected file waits, and is copied', async () => {
-  const dir = await mkdtemp(join(tmpdir(), 'hermes-spool-'));
-  const file = join(dir, 'mine.jsonl');
-  await writeFile(file, HISTORY);
-  const module = (name: string): string =>
-    JSON.stringify(new URL(`${name}.ts`, import.meta.url).href);
-  const script = `const { isFileWaiting } = await import(${module('spool')});
+test.skipIf(process.platform !== 'linux')(
+  'a file redirected to standard input is detected and copied',
+  async () => {
+    const dir = await mkdtemp(join(tmpdir(), 'hermes-spool-'));
+    const file = join(dir, 'mine.jsonl');
+    await writeFile(file, HISTORY);
+    const module = (name: string): string =>
+      JSON.stringify(new URL(`${name}.ts`, import.meta.url).href);
+    const script = `const { isFileWaiting } = await import(${module('spool')});
     const { locate } = await import(${module('store')});
     const fresh = isFileWaiting();
     const elsewhere = isFileWaiting('/no/such/fdinfo');
     const { history, pipe } = await locate('-', '.');
     console.log(JSON.stringify([fresh, elsewhere, isFileWaiting(), pipe, history.startsWith('/dev')]));`;
-  const stdin = openSync(file, 'r');
-  const said = execFileSync(process.execPath, ['--input-type=module', '-e', script], {
-    stdio: [stdin, 'pipe', 'inherit'],
-    encoding: 'utf8',
-  });
-  closeSync(stdin);
-  // What somebody has read of is his, as the lines of a loop in a shell are.
-  expect(JSON.parse(said)).toEqual([true, true, false, '/dev/stdin', false]);
-  await rm(dir, { recursive: true });
-});
+    const stdin = openSync(file, 'r');
+    const said = execFileSync(process.execPath, ['--input-type=module', '-e', script], {
+      stdio: [stdin, 'pipe', 'inherit'],
+      encoding: 'utf8',
+    });
+    closeSync(stdin);
+    // A partially read file belongs to another reader, such as a shell loop.
+    expect(JSON.parse(said)).toEqual([true, true, false, '/dev/stdin', false]);
+    await rm(dir, { recursive: true });
+  },
+);

@@ -1,6 +1,6 @@
 /**
- * What comes through a pipe, as a file: a history is read more than once. The file goes away with the process,
- * however that ends; after one that was killed the next one that spools cleans up.
+ * Copies piped input to a file, because a history is read more than once. The file is removed when the process exits.
+ * If the process is killed, the next process that spools removes it.
  */
 import {
   createReadStream,
@@ -20,18 +20,21 @@ import { fileError } from '../base/file-error.ts';
 import { UserError } from '../base/user-error.ts';
 import { roomyFolder } from './scratch-file.ts';
 
-/** Begins the names of the folders, before the number of the process. */
+/** The prefix of the directory names, which is followed by the process id. */
 const PREFIX = 'hermes-pipe-';
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
-/** Path of a file with all that comes out of the pipe. Throws a `UserError`. */
+/** Copies all input from the pipe to a file and returns its path. Throws a `UserError`. */
 export async function spool(pipe: string): Promise<string> {
   if (pipe === '/dev/stdin' && isatty(0))
-    throw new UserError('nothing is piped in.', 'For example: zcat run.edn.gz | hermes check -');
+    throw new UserError(
+      'standard input is a terminal; expected a piped history.',
+      'For example: zcat run.edn.gz | hermes check -',
+    );
   const folder = ownFolder();
   const path = join(folder, basename(pipe));
   try {
-    // What another program pipes in may be a socket, which has no path to open.
+    // Standard input may be a socket, which cannot be opened by path.
     const from = pipe === '/dev/stdin' ? process.stdin : createReadStream(pipe);
     await pipeline(from, createWriteStream(path, { mode: 0o600 }));
     return path;
@@ -62,14 +65,14 @@ function isAlive(pid: number): boolean {
 }
 
 /**
- * Does a file stand on standard input of which nobody has read, as in `hermes check < history.edn`? That of a loop in a
- * shell is read already, which only Linux tells, in `fdinfo`: elsewhere any file waits.
+ * Returns whether standard input is an unread file, as in `hermes check < history.edn`. The input of a shell loop is
+ * already partially read. Only Linux reports the offset, in `fdinfo`, so on other systems every file counts as unread.
  */
 export function isFileWaiting(fdinfo = '/proc/self/fdinfo/0'): boolean {
   try {
     if (!fstatSync(0).isFile()) return false;
   } catch {
-    return false; // closed
+    return false; // Standard input is closed.
   }
   return !existsSync(fdinfo) || /^pos:\s*0$/m.test(readFileSync(fdinfo, 'utf8'));
 }

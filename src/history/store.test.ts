@@ -21,7 +21,7 @@ beforeAll(async () => {
   }
 });
 
-test('folders are named by time and seed; links point to the latest', async () => {
+test('run directories are named by time and seed, and links point to the latest run', async () => {
   expect(await readlink(join(store, 'latest'))).toBe('rmw/20261120T203103Z-8-2');
   expect(await readlink(join(store, 'rmw', 'latest'))).toBe('20261120T203103Z-8-2');
   expect(await readlink(join(store, 'mine', 'latest'))).toBe('20261120T203104Z-9');
@@ -60,28 +60,28 @@ test.each([
     });
 });
 
-test('without links the newest name is the latest', async () => {
+test('without links, the directory with the newest name is the latest run', async () => {
   await rm(join(store, 'latest'));
   expect((await locate(undefined, store)).run?.dir).toBe(join(store, 'mine/20261120T203104Z-9'));
 });
 
-test('a history file of any other name stands for itself', async () => {
+test('a history file with any other name is used as given', async () => {
   const path = join(store, 'rmw', 'latest', 'copy.jsonl');
   await writeFile(path, '');
   expect(await locate(path, store)).toEqual({ history: path });
 });
 
-test('a text beside a run stands for itself', async () => {
+test('a text file in a run directory is used as given', async () => {
   const path = join(store, 'rmw', '20261120T203101Z-7', 'notes.txt');
   await writeFile(path, '');
   expect(await locate(path, store)).toEqual({ history: path });
 });
 
-test('a folder stands for the one file in it that may be a history', async () => {
+test('a directory resolves to its only possible history file', async () => {
   const folder = join(store, '..', 'mine');
   await mkdir(folder);
   await writeFile(join(folder, 'README.md'), '');
-  await expect(locate(folder, store)).rejects.toThrow('holds no history');
+  await expect(locate(folder, store)).rejects.toThrow('contains no history');
   const path = join(folder, 'a.edn');
   await writeFile(path, '');
   expect(await locate(folder, store)).toEqual({ history: path });
@@ -92,21 +92,21 @@ test('a folder stands for the one file in it that may be a history', async () =>
   );
 });
 
-test('an address is no file', async () => {
+test('a URL is rejected', async () => {
   const found = locate('https://example.org/h.edn', store);
   await expect(found).rejects.toMatchObject({ hint: expect.stringMatching(/^curl -L /) as string });
 });
 
-test('an empty store, and a place where no folder can be made, are said so', async () => {
-  await expect(locate(undefined, join(store, 'empty'))).rejects.toThrow('there is no run in');
+test('an empty store and an unwritable store are reported', async () => {
+  await expect(locate(undefined, join(store, 'empty'))).rejects.toThrow('there are no runs in');
   await mkdir(join(store, 'x'), { recursive: true });
   await writeFile(join(store, 'x', 'file'), '');
   await expect(
     createRun({ store: join(store, 'x', 'file'), workload: 'w', seed: 1, startedAt: at(0) }),
-  ).rejects.toThrow('no folder for the run can be made');
+  ).rejects.toThrow('cannot create a run directory');
 });
 
-test("Jepsen's folders and links lead to the history; its binary file alone does not", async () => {
+test("Jepsen's directories and links resolve to the history, but its binary file alone does not", async () => {
   const jepsen = join(store, '..', 'store');
   const runs = ['a/20260303T100000.000Z', 'a/20260304T100000.000+0100', 'b/20260302T100000.000Z'];
   for (const run of runs) {
@@ -124,6 +124,6 @@ test("Jepsen's folders and links lead to the history; its binary file alone does
   expect(await find('latest')).toBe(join(jepsen, 'latest', 'history.edn'));
   await rm(first ?? '');
   await writeFile(join(jepsen, runs[0] ?? '', 'test.jepsen'), '');
-  await expect(find(runs[0] ?? '')).rejects.toThrow("Jepsen's own binary file");
-  await expect(find(`${runs[0]}/test.jepsen`)).rejects.toThrow("Jepsen's own binary file");
+  await expect(find(runs[0] ?? '')).rejects.toThrow("Jepsen's binary format");
+  await expect(find(`${runs[0]}/test.jepsen`)).rejects.toThrow("Jepsen's binary format");
 });

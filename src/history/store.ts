@@ -1,6 +1,6 @@
 /**
- * Where runs lie: `<store>/<workload>/<UTC time>-<seed>/`, with a link `latest` in the workload's
- * folder and in the store, and what a person may type instead of a path.
+ * Defines the layout of the store, `<store>/<workload>/<UTC time>-<seed>/`, with a `latest` link in the workload
+ * directory and in the store. Also resolves the arguments that a user can give instead of a path.
  */
 import { randomUUID } from 'node:crypto';
 import { existsSync, mkdtempSync, rmdirSync } from 'node:fs';
@@ -20,30 +20,30 @@ import {
   standsForTest,
 } from './jepsen-store.ts';
 
-/** Default of `--store`, relative to where the command was started. */
+/** The default of `--store`, relative to the working directory. */
 export const DEFAULT_STORE = 'histories';
 
-/** What is in the folder of a run. It need not all exist. */
+/** The contents of a run directory. Not all of them have to exist. */
 const FILES = {
-  /** Everything needed to run it again. */
+  /** Everything that is needed to repeat the run. */
   plan: 'plan.json',
-  /** The truth: one event per line, appended while running. */
+  /** The authoritative record, with one event per line, appended during the run. */
   history: 'history.jsonl',
-  /** Verdict and figures. */
+  /** The verdict and the statistics. */
   results: 'results.json',
-  /** Samples of the nodes, view changes, faults: what pictures are made of. */
+  /** The node samples, view changes and faults from which diagrams are drawn. */
   events: 'events.jsonl',
-  /** Operations per second over time, and the faults: a drawing. */
+  /** A chart of the throughput and the faults over time. */
   throughput: 'throughput.svg',
-  /** The page of the run: verdict, evidence, everything over one time axis. */
+  /** The HTML report, with the verdict, the evidence and a common timeline. */
   report: 'report.html',
-  /** With `--trace`: what every replica did, in the order of time. */
+  /** The actions of every replica in time order, written with `--trace`. */
   trace: 'trace.jsonl',
-  /** A log per node: `nodes/n1.log`. */
+  /** One log per node, such as `nodes/n1.log`. */
   nodes: 'nodes',
 } as const;
 
-/** The paths of these. */
+/** The paths of the files of a run. */
 export type RunFolder = { readonly dir: string } & {
   readonly [name in keyof typeof FILES]: string;
 };
@@ -57,11 +57,11 @@ export interface NewRun {
   readonly store: string;
   readonly workload: string;
   readonly seed: number | string;
-  /** Wall-clock time of the start; names the folder. */
+  /** The wall-clock start time, which names the directory. */
   readonly startedAt: Date;
 }
 
-/** Makes the folder of a new run and moves the `latest` links to it. Throws a `UserError` if it cannot. */
+/** Creates the directory of a new run and points the `latest` links to it. Throws a `UserError` on failure. */
 export async function createRun(run: NewRun): Promise<RunFolder> {
   const parent = join(run.store, basename(run.workload).replace(/\.[cm]?[jt]s$/, ''));
   const stamp = run.startedAt.toISOString().replace(/\.\d+/, '').replaceAll(/[-:]/g, '');
@@ -78,8 +78,8 @@ export async function createRun(run: NewRun): Promise<RunFolder> {
 }
 
 /**
- * Can runs be kept there? Asked before work begins that ends with a run. Leaves nothing behind. Throws a
- * `UserError`.
+ * Checks that runs can be created in the store, so that a command fails before it does any work. Leaves no files
+ * behind. Throws a `UserError`.
  */
 export function expectStore(store: string): void {
   // The store itself is not created and removed again, because a concurrent run may have begun to use it.
@@ -94,12 +94,12 @@ export function expectStore(store: string): void {
 
 function noRoomFor(store: string, error: unknown): UserError {
   return new UserError(
-    `no folder for the run can be made under ${store}: ${reasonOf(error)}.`,
-    'Choose another place with --store.',
+    `cannot create a run directory in ${store}: ${reasonOf(error)}.`,
+    'Specify another directory with --store.',
   );
 }
 
-/** Two runs of one seed within a second: the second one gets `-2`. */
+/** Creates a directory with a unique name. A second run with the same seed in the same second gets the suffix `-2`. */
 async function freshFolder(parent: string, name: string): Promise<string> {
   for (let copy = 1; ; copy++) {
     const dir = join(parent, copy === 1 ? name : `${name}-${copy}`);
@@ -112,7 +112,10 @@ async function freshFolder(parent: string, name: string): Promise<string> {
   }
 }
 
-/** Points the link `latest` of a folder to a run. Renamed into place: readers see the old or the new one. */
+/**
+ * Points the `latest` link of a directory to a run. The link is replaced atomically, so readers see either the old or
+ * the new target.
+ */
 export async function pointLatest(folder: string, dir: string, name = 'latest'): Promise<void> {
   const link = join(folder, name);
   // Concurrent runs can share a process id: within one process, or in different containers.
@@ -121,26 +124,26 @@ export async function pointLatest(folder: string, dir: string, name = 'latest'):
     await symlink(relative(folder, dir), fresh, 'dir');
     await rename(fresh, link);
   } catch (error) {
-    // A convenience: where links are not allowed, the newest folder is found by its name.
+    // The link is optional: if links are not supported, the newest directory is found by name.
     await rm(fresh, { force: true });
     if (!['EPERM', 'ENOTSUP', 'EISDIR'].includes(String((error as NodeJS.ErrnoException).code)))
       throw error;
   }
 }
 
-/** What an argument HISTORY or RUN names. `run` is absent for a history that lies by itself. */
+/** The resolved form of a HISTORY or RUN argument. `run` is absent for a standalone history file. */
 export interface Located {
-  /** The file with the events. */
+  /** The path of the history file. */
   readonly history: string;
   readonly run?: RunFolder;
-  /** What was typed, where it is a pipe: `history` is then a file for as long as the process lives. */
+  /** The original argument, if it is a pipe. `history` is then a temporary file that exists until the process exits. */
   readonly pipe?: string;
 }
 
 /**
- * Finds a run by what a person typed: a run's folder, a file in it, a history file of any name, a
- * folder of runs (its latest), a seed, or nothing (the latest of the store).
- * Throws a `UserError` that says what was looked for.
+ * Resolves an argument to a history. The argument can be a run directory, a file in it, any history file, a directory
+ * of runs (meaning its latest run) or a seed. Without an argument, the latest run in the store is used. Throws a
+ * `UserError` that says what was searched.
  */
 export async function locate(
   argument: string | undefined,
@@ -150,8 +153,8 @@ export async function locate(
     const found = await latestIn(store);
     if (found !== undefined) return found;
     throw new UserError(
-      `there is no run in ${store} yet.`,
-      'hermes fuzz makes one; --store names another folder; a history that is piped in is called -.',
+      `there are no runs in ${store} yet.`,
+      'Create one with hermes fuzz, specify another directory with --store, or use - to read standard input.',
     );
   }
   if (argument === '-') return locate('/dev/stdin', store);
@@ -162,7 +165,7 @@ export async function locate(
   const found =
     kind === 'file'
       ? await locateFile(resolve(argument))
-      : kind === 'folder'
+      : kind === 'directory'
         ? ((await locateFolder(resolve(argument))) ??
           (await latestIn(argument)) ??
           (await locateJepsen(resolve(argument))) ??
@@ -171,18 +174,18 @@ export async function locate(
   if (found !== undefined) return found;
   if (/^https?:\/\//.test(argument))
     throw new UserError(
-      `${argument} is an address, and no file.`,
+      `${argument} is a URL, not a file.`,
       `curl -L ${shellWord(argument)} | hermes check -`,
     );
   throw new UserError(
-    kind === 'folder'
-      ? `${argument} holds no history.jsonl or history.edn, nor runs that do.`
-      : `no history is called ${argument}: no such file or folder, and no run in ${store} has that seed.`,
-    "Give a run's folder, a file in it, a seed, or nothing for the latest run.",
+    kind === 'directory'
+      ? `${argument} contains no history.jsonl, history.edn or run directories.`
+      : `cannot find the history ${argument}: no such file or directory, and no run in ${store} has that seed.`,
+    'Specify a run directory, a file in it or a seed, or omit the argument to use the latest run.',
   );
 }
 
-/** A file that was redirected to here has no folder of its own by this name. */
+/** Matches the paths of redirected files, whose parent is not the directory of the actual file. */
 const STREAM = /^\/dev\/(?:stdin|fd\/\d+)$/;
 
 async function locateJepsen(folder: string): Promise<Located | undefined> {
@@ -190,7 +193,7 @@ async function locateJepsen(folder: string): Promise<Located | undefined> {
   return history === undefined ? undefined : { history };
 }
 
-/** The one file in a folder that may be a history. Throws a `UserError` if there are several. */
+/** Returns the only file in a directory that may be a history. Throws a `UserError` if there are several. */
 async function onlyFileIn(folder: string): Promise<Located | undefined> {
   const names = (await readdir(folder)).filter((name) => A_HISTORY.test(name));
   const [only, ...others] = names.toSorted();
@@ -198,8 +201,8 @@ async function onlyFileIn(folder: string): Promise<Located | undefined> {
   if (others.length === 0) return { history: resolve(folder, only) };
   const more = others.length > 3 ? ', …' : '';
   throw new UserError(
-    `${folder} holds several files that may be histories: ${[only, ...others.slice(0, 3)].join(', ')}${more}.`,
-    `Name one, or all of them: hermes check ${shellWord(folder).replace(/\/$/, '')}/*${extname(only)}`,
+    `${folder} contains several files that may be histories: ${[only, ...others.slice(0, 3)].join(', ')}${more}.`,
+    `Specify one of them, or check all: hermes check ${shellWord(folder).replace(/\/$/, '')}/*${extname(only)}`,
   );
 }
 
@@ -216,7 +219,7 @@ async function locateFolder(dir: string): Promise<Located | undefined> {
   return (await kindOf(run.history)) === 'file' ? { history: run.history, run } : undefined;
 }
 
-/** `latest` is shown by the name of the run it stands for. */
+/** Resolves a link, so that `latest` is displayed as the run that it points to. */
 async function throughLink(dir: string): Promise<string> {
   const link = await lstat(dir).catch(() => undefined);
   return link?.isSymbolicLink() === true ? resolve(dirname(dir), await readlink(dir)) : dir;
@@ -240,13 +243,16 @@ async function newest(dirs: readonly string[]): Promise<Located | undefined> {
   return undefined;
 }
 
-/** Folders named as runs, one or two levels below. What lies behind a link belongs to somebody else. */
+/**
+ * Returns the run directories up to two levels deep. Symbolic links are not followed, because their targets are not
+ * part of this store.
+ */
 export function runsIn(folder: string): Promise<string[]> {
   return foldersNamed(/^\d{8}T\d{6}Z-/, folder, false);
 }
 
-async function kindOf(path: string): Promise<'file' | 'folder' | 'pipe' | undefined> {
+async function kindOf(path: string): Promise<'file' | 'directory' | 'pipe' | undefined> {
   const found = await stat(path).catch(() => undefined);
   if (found === undefined) return undefined;
-  return found.isFile() ? 'file' : found.isDirectory() ? 'folder' : 'pipe';
+  return found.isFile() ? 'file' : found.isDirectory() ? 'directory' : 'pipe';
 }

@@ -1,26 +1,26 @@
 /**
- * The text of a file, block by block, as UTF-8 with line feeds, without what stands around a history that was copied
- * from a page or a chat: in front of every reader of histories.
+ * Supplies every history reader with the text of a file in blocks, as UTF-8 with line feeds. The code fences and
+ * comments around a history that was pasted from a web page or a chat are removed.
  */
 import { isUtf8 } from 'node:buffer';
 import { eachBlock } from './blocks.ts';
 import { encodingOf, recoder, wholeCharacters } from './encodings.ts';
 import { type Between, type Take, feeding } from './feeding.ts';
 
-/** Thrown where a file turns out to hold no UTF-8: it has to be read again, as `legacy`. */
+/** Thrown if a file is not valid UTF-8. The caller must read it again with `legacy` set. */
 export class LegacyText extends Error {
   readonly code = 'LEGACY_TEXT';
 }
 
 interface TextOptions {
-  /** The file is of an old code page. */
+  /** Whether the file uses a legacy code page. */
   readonly legacy?: boolean;
   readonly between?: Between | undefined;
 }
 
 /**
- * As `eachBlock`. Of which old code page a file is nobody can tell; one that has a character
- * for each byte keeps different texts different, and no verdict needs more.
+ * Like `eachBlock`, but decodes the text. A legacy code page cannot be identified, but any single-byte decoding keeps
+ * distinct strings distinct, which is sufficient for a verdict.
  */
 export async function eachText(
   path: string,
@@ -30,7 +30,7 @@ export async function eachText(
   return eachBlock(path, takingBytes(take, legacy), between);
 }
 
-/** Takes the bytes as they stand in a file. */
+/** Returns a consumer that decodes the raw bytes of a file. */
 export function takingBytes(given: Take, legacy = false): Take {
   const take = withoutFrame(given);
   let taking: Take | undefined;
@@ -47,7 +47,7 @@ function expectingUtf8(take: Take): Take {
   };
 }
 
-/** Undefined: the file is of the usual form. */
+/** Returns `undefined` if the file needs no transcoding. */
 function recoding(first: Buffer, take: Take, legacy: boolean): Take | undefined {
   const encoding = encodingOf(first, legacy);
   if (encoding === undefined) return undefined;
@@ -65,15 +65,15 @@ function refuseLegacy(bytes: Buffer): void {
   if (!isUtf8(bytes.subarray(0, wholeCharacters(bytes)))) throw new LegacyText();
 }
 
-/** Fences, and comments above the history. */
+/** Matches code fences and comments before the history. */
 const ABOVE = /^(?:\s*(?:```|~~~|\/\/).*\n)+|^(?:\s*#[ \t!].*\n)+(?=\s*[[{(])/;
 const BELOW = /\n[ \t]*(?:```|~~~)\s*$/;
-/** The first characters of such lines. */
+/** The characters with which such lines can start. */
 const BEGINNINGS = Buffer.from('`~/# \t\n');
-/** Bytes in which they are looked for, at both ends. */
+/** The number of bytes that are searched at each end of the file. */
 const LOOKED_AT = 4096;
 
-/** Overwrites them by blanks, so that lines keep their numbers. */
+/** Overwrites fences and comments with spaces, which preserves the line numbers. */
 function withoutFrame(take: Take): Take {
   let framed: boolean | undefined;
   return (bytes, last) => {
@@ -87,7 +87,7 @@ function withoutFrame(take: Take): Take {
   };
 }
 
-/** False: there was nothing. */
+/** Returns whether anything was overwritten. */
 function blankAbove(bytes: Buffer): boolean {
   if (!BEGINNINGS.includes(bytes[0] ?? 0)) return false;
   const [above = ''] = ABOVE.exec(bytes.toString('latin1', 0, LOOKED_AT)) ?? [];

@@ -1,7 +1,7 @@
 /**
- * Time-outs that were recorded as failures. A failure says that the operation did not happen, and so it is taken in
- * every format; but who waited in vain may not have known. It is said where it may matter, and `--timed-out unknown`
- * reads such failures as outcomes that nobody knows.
+ * Handles timeouts that were recorded as failures. In every format, a failure means that the operation did not take
+ * effect, but a client that timed out cannot know that. A note points this out where it can affect the verdict, and
+ * `--timed-out unknown` treats such failures as indeterminate.
  */
 import { plural } from '../base/figures.ts';
 
@@ -9,17 +9,17 @@ export type TimedOut = 'failed' | 'unknown';
 
 const SAYS = /time[sd]?[-_ ]?out|deadline[-_ ]?exceeded/i;
 
-/** Is this the error of somebody who waited in vain? */
+/** Returns whether the error reports a timeout. */
 export function saysTimedOut(error: unknown): boolean {
   return (
     error !== undefined && SAYS.test(typeof error === 'string' ? error : JSON.stringify(error))
   );
 }
 
-/** Of so many such failures, reads left out: they change nothing. */
+/** Returns the note about `count` such failures. Reads are not counted, because they have no effect. */
 export function timedOutNote(count: number, as: TimedOut): string {
-  const failures = `${plural(count, 'failure')} ${count === 1 ? 'says that it' : 'say that they'} timed out`;
+  const failures = `${plural(count, 'failure')} ${count === 1 ? 'reports' : 'report'} a timeout`;
   return as === 'unknown'
-    ? `${failures}: taken as unknown (--timed-out), so ${count === 1 ? 'it' : 'each'} may have happened`
-    : `${failures}: taken as failed, as recorded; --timed-out unknown if nobody knew`;
+    ? `${failures}: treated as indeterminate (--timed-out), so ${count === 1 ? 'it' : 'each'} may have taken effect`
+    : `${failures}: treated as failed, as recorded; use --timed-out unknown if the outcome was unknown`;
 }

@@ -9,7 +9,7 @@ import { expectWritable, writeWhole } from './write-whole.ts';
 
 const dir = testFolder();
 
-test('a place is tried before anything is written there, and nothing is left behind', async () => {
+test('checking that a path is writable leaves no files behind', async () => {
   await expectWritable(join(dir, 'x.xml'));
   expect(readdirSync(dir)).toEqual([]);
   await writeWhole(join(dir, 'x.xml'), ['old']);
@@ -19,10 +19,10 @@ test('a place is tried before anything is written there, and nothing is left beh
 });
 
 test.each([
-  ['no/x.xml', /there is no folder .*\/no\./, /mkdir -p /],
+  ['no/x.xml', /the directory .*\/no does not exist\./, /mkdir -p /],
   ['x.xml/x.xml', /x\.xml cannot be written/, /./],
-  ['.', /it is a folder/, /Name a file/],
-])('%s is refused', async (name, message, hint) => {
+  ['.', /it is a directory/, /Specify a file/],
+])('%s is rejected', async (name, message, hint) => {
   const refused = expectWritable(join(dir, name));
   await expect(refused).rejects.toThrow(message);
   await expect(refused).rejects.toMatchObject({ hint: expect.stringMatching(hint) });
@@ -37,24 +37,24 @@ test('a pipe is written to, not replaced', async () => {
   expect(await read).toBe('through');
 });
 
-test('folders are made with those above them, and said from the outermost on', () => {
+test('parent directories are created and returned outermost first', () => {
   const [a, b] = [join(dir, 'a'), join(dir, 'a', 'b')];
   expect(makeFolder(b)).toEqual([a, b]);
   expect(makeFolder(b)).toEqual([]);
   expect(() => makeFolder(join(dir, 'x.xml', 'c'))).toThrow(/exists/);
 });
 
-test('a store that was tried is as it was', () => {
+test('checking a store does not change it', () => {
   expectStore(join(dir, 'new', 'store'));
   expect(existsSync(join(dir, 'new'))).toBe(false);
   mkdirSync(join(dir, 'there'));
   expectStore(join(dir, 'there'));
   expect(readdirSync(join(dir, 'there'))).toEqual([]);
-  expect(() => expectStore(join(dir, 'x.xml'))).toThrow(/no folder for the run can be made/);
+  expect(() => expectStore(join(dir, 'x.xml'))).toThrow(/cannot create a run directory/);
 });
 
-test.runIf(existsSync('/proc/self'))('where nothing can ever be made, that is said at once', () => {
-  expect(() => expectStore('/proc/nothing')).toThrow(/no folder for the run can be made/);
+test.runIf(existsSync('/proc/self'))('a path that can never be created fails immediately', () => {
+  expect(() => expectStore('/proc/nothing')).toThrow(/cannot create a run directory/);
 });
 
 test('concurrent writers of one path each write a complete file', async () => {

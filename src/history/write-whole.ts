@@ -1,4 +1,4 @@
-/** Files that are there as a whole or not at all: a full disk leaves nothing half written behind. */
+/** Writes files atomically, so that a full disk leaves no partial file. */
 import { randomBytes } from 'node:crypto';
 import { createWriteStream, statSync } from 'node:fs';
 import { open, rename, rm } from 'node:fs/promises';
@@ -11,8 +11,8 @@ import { shellWord } from '../base/shell-word.ts';
 import { UserError } from '../base/user-error.ts';
 
 /**
- * Writes the pieces to `path`, packed where its name ends in `.gz`; what stood there stays until all is
- * written. What is no plain file (`/dev/stdout`) is written as it goes. Throws a `UserError`.
+ * Writes the chunks to `path`, compressed if the name ends in `.gz`. An existing file is replaced only after everything
+ * has been written. A special file such as `/dev/stdout` is written directly. Throws a `UserError`.
  */
 export async function writeWhole(
   path: string,
@@ -31,21 +31,21 @@ export async function writeWhole(
 }
 
 /**
- * Can `writeWhole` write there? Asked before work begins whose result will go there. Leaves nothing
- * behind. `undefined` always can. Throws a `UserError`.
+ * Checks that `writeAtomically` can write to the path, so that a command fails before it does any work. Leaves no files
+ * behind, and accepts `undefined`. Throws a `UserError`.
  */
 export async function expectWritable(path: string | undefined): Promise<void> {
   if (path === undefined) return;
   const folder = dirname(resolve(path));
   if (statSync(folder, { throwIfNoEntry: false }) === undefined)
     throw new UserError(
-      `${path} cannot be written: there is no folder ${folder}.`,
-      `Make it first (mkdir -p ${shellWord(folder)}), or name another place.`,
+      `${path} cannot be written: the directory ${folder} does not exist.`,
+      `Create it first (mkdir -p ${shellWord(folder)}), or specify another path.`,
     );
   if (isDevice(path)) return;
   try {
     if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === true)
-      throw Object.assign(new Error('it is a folder'), { code: 'EISDIR' });
+      throw Object.assign(new Error('it is a directory'), { code: 'EISDIR' });
     const part = partOf(path);
     await (await open(part, 'w')).close();
     await rm(part);
@@ -54,7 +54,7 @@ export async function expectWritable(path: string | undefined): Promise<void> {
   }
 }
 
-/** A terminal, a pipe: nothing that a renamed file could take the place of. */
+/** Returns whether the path is a special file, such as a terminal or a pipe, which cannot be replaced by a rename. */
 function isDevice(path: string): boolean {
   if (path.startsWith('/dev/')) return true;
   const found = statSync(path, { throwIfNoEntry: false });

@@ -1,4 +1,4 @@
-/** A success may fill in what was read, never change what was written: objects, columns and transactions alike. */
+/** Tests that a completion may add the results of reads but must not change written values, in all readers. */
 import { describe, expect, test } from 'vitest';
 import type { Value } from '../base/operation.ts';
 import { callsByKey } from '../checkers/calls.ts';
@@ -43,17 +43,17 @@ const events = (f: string, asked: Value, said: Value): HistoryEvent[] => [
 ];
 const written = (all: readonly object[]): string =>
   all.map((line) => `${JSON.stringify(line)}\n`).join('');
-/** As Jepsen's independent has it: `[key value]`. */
+/** Wraps the values as `[key value]`, like `jepsen.independent`. */
 const behindKey = (all: HistoryEvent[]): HistoryEvent[] =>
   all.map((event) => ({ ...event, value: [9, event.value] }));
 
 describe.each(SAME)('%s %j, %j', (f, asked, said) => {
-  test('is read', () => {
+  test('is accepted', () => {
     const all = events(f, asked, said);
     for (const each of f === 'txn' ? [all] : [all, behindKey(all)]) {
       expect(parseHistory(written(each)).history.events).toHaveLength(2);
       expect(callsByKey(each)).toHaveLength(1);
-      // The columns of transactions begin with one that says of what kind they are.
+      // The columnar transaction reader infers the kind of history from the first transaction.
       const kind = asked ?? said;
       if (Array.isArray(kind) || f !== 'txn')
         expect(packText(written([{ hermes: 1 }, ...each]))).toBeDefined();
@@ -61,7 +61,7 @@ describe.each(SAME)('%s %j, %j', (f, asked, said) => {
   });
 });
 
-test('numbers told as text are the same, unless a header of ours says that they are exact', () => {
+test('numeric strings equal numbers, unless the history has a hermes header', () => {
   const micros = txn(['w', 1, 5], ['r', 1, null]);
   for (const [f, asked, said, as] of [
     ['write', 3, '3', 3],
@@ -70,12 +70,14 @@ test('numbers told as text are the same, unless a header of ours says that they 
   ] as const) {
     const text = written(events(f, asked, said));
     expect(parseHistory(text).history.events[1]?.value).toEqual(as);
-    expect(() => parseHistory(`{"hermes":1}\n${text}`)).toThrow('what is written is the same');
+    expect(() => parseHistory(`{"hermes":1}\n${text}`)).toThrow(
+      'the written value must be the same',
+    );
   }
 });
 
 describe.each(OTHER)('%s %j, %j', (f, asked, said) => {
-  test('is refused', () => {
+  test('is rejected', () => {
     const all = events(f, asked, said);
     for (const each of [all, behindKey(all)]) {
       expect(() => parseHistory(written(each))).toThrow(/^history.jsonl, line 2: .* on line 1;/);

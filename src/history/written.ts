@@ -1,11 +1,11 @@
 /**
- * What a success says was written, held against what was asked for. A completion may fill in what a read
- * found; whoever wrote something and is told of something else has a broken recorder, or a broken client, and
- * no verdict on such a history would mean anything.
+ * Compares the written values in an `ok` completion with those in its invocation. A completion may add the results of
+ * reads. If it reports a different written value, the recorder or the client is faulty, and a verdict on the history
+ * would be meaningless.
  */
 import type { Value } from '../base/operation.ts';
 
-/** Operations whose value is what they write. */
+/** The operations whose value is the written value. */
 const WRITING: ReadonlySet<string> = new Set([
   'write',
   'cas',
@@ -18,12 +18,12 @@ const WRITING: ReadonlySet<string> = new Set([
   'push',
 ]);
 
-/** Is the value of operations of that name what they write, whatever became of them? */
+/** Returns whether the value of the operation is the written value, regardless of the outcome. */
 export function isWriting(f: string): boolean {
   return WRITING.has(f);
 }
 
-/** Does a success show something else than was asked to be written? Nil says nothing. */
+/** Returns whether a completion reports a different written value than its invocation. Nil contradicts nothing. */
 export function contradicts(f: string, asked: Value, said: Value): boolean {
   if (said === null) return false;
   if (f === 'txn') return asked !== null && !sameMicros(micros(asked), micros(said));
@@ -31,8 +31,8 @@ export function contradicts(f: string, asked: Value, said: Value): boolean {
 }
 
 /**
- * What became of it, where a success tells that in the place of what was written: `:ok`, `true`; `false` of a cas.
- * Undefined: it tells something else, or such words are what is written.
+ * Returns the outcome if a completion has a status instead of the written value: `:ok`, `true`, or `false` for a cas.
+ * Returns `undefined` if the value is not a status, or if such a string was the written value.
  */
 export function outcomeIn(f: string, asked: Value, said: Value): 'ok' | 'fail' | undefined {
   const isWord = (value: Value): value is string =>
@@ -43,15 +43,15 @@ export function outcomeIn(f: string, asked: Value, said: Value): 'ok' | 'fail' |
 }
 
 /**
- * Does a success only add the version of what was asked to be written, which nobody knows when he asks? `[nil 3]` becomes
- * `[1 3]`; but `[nil 3]` of a cas replaces nil.
+ * Returns whether a completion only adds the version, which is unknown at invocation, so that `[nil 3]` becomes `[1
+ * 3]`. For a cas, `[nil 3]` instead means that nil is replaced.
  */
 export function addsVersion(f: string, asked: Value, said: Value): boolean {
   const [before, after] = [itemsOf(asked), itemsOf(said)];
   const [version = null, value = null] = before;
   const [found = null, told = null] = after;
   if (before.length !== 2 || after.length !== 2) return false;
-  // Behind a key.
+  // The first element is a key.
   if (version !== null) return agrees(version, found) && addsVersion(f, value, told);
   return (f === 'write' || (f === 'cas' && Array.isArray(value))) && agrees(value, told);
 }
@@ -68,7 +68,7 @@ function agrees(asked: Value, said: Value): boolean {
   );
 }
 
-/** The same micro-operations on the same keys, and those that write write the same. */
+/** Returns whether both lists have the same micro-operations, keys and written values. */
 function sameMicros(asked: readonly Value[], said: readonly Value[]): boolean {
   return (
     asked.length === said.length &&
@@ -89,14 +89,14 @@ function parts(micro: Value): readonly [Value, Value, Value] {
   return [f, key, value];
 }
 
-/** Micro-operations, alone or behind a key. */
+/** Returns the micro-operations of a value, which may have an outer key. */
 function micros(value: Value): readonly Value[] {
   const list = itemsOf(value);
   const behindKey = list.length === 2 && !Array.isArray(list[0]) && Array.isArray(list[1]);
   return behindKey ? itemsOf(list[1] as Value) : list;
 }
 
-/** Of a list; anything else has none. */
+/** Returns the elements of a list, or an empty array for any other value. */
 export function itemsOf(value: Value | undefined): readonly Value[] {
   return Array.isArray(value) ? (value as readonly Value[]) : [];
 }

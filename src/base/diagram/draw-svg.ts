@@ -1,6 +1,6 @@
 /**
- * A trace as a message sequence diagram in SVG, as people draw it on paper: an arrow begins where its message was sent
- * and ends, further down, where it arrived. The file needs no other; for light and dark pages.
+ * Renders a trace as an SVG sequence diagram, in which each arrow slopes down from where its message was sent to where
+ * it arrived. The file is self-contained and supports light and dark themes.
  */
 import { plural } from '../figures.ts';
 import type { TraceEvent } from '../trace-event.ts';
@@ -21,16 +21,16 @@ import { type Clock, clockOf, type DrawOptions, openNote, notesOf } from './time
 export interface SvgOptions extends RowOptions, DrawOptions {}
 
 const LEFT = 84;
-/** Least and greatest distance between two replicas. */
+/** The minimum and maximum distance between two replicas. */
 const LANE = [230, 460] as const;
 const CLIENT_LANE = [190, 320] as const;
 const ROW = 26;
 const TOP = 58;
-/** Room on the right of the last replica for its states. */
+/** The space to the right of the last replica, which holds its state labels. */
 const LAST = 200;
 const LINE = 18;
 
-/** The text of an SVG file. Pure: equal traces give equal bytes. */
+/** Returns the SVG source. The output is deterministic. */
 export function drawSvg(events: readonly TraceEvent[], options: SvgOptions = {}): string {
   const { lanes, rows, end, remarks } = rowsOf(events, options);
   const headroom = options.title === undefined ? 0 : 30;
@@ -66,7 +66,7 @@ export function drawSvg(events: readonly TraceEvent[], options: SvgOptions = {})
   ].join('\n');
 }
 
-/** Describes the drawing for those who cannot see it. */
+/** Describes the diagram for screen readers. */
 function summary(lanes: readonly string[], rows: readonly Row[]): string {
   const replicas = lanes.filter((lane) => lane !== CLIENTS);
   const messages = rows.filter((row): row is Arrow => row.kind === 'message');
@@ -87,7 +87,7 @@ const ARROW_HEADS = `<defs>${['message', 'request', 'reply', 'fail']
   )
   .join('')}</defs>`;
 
-/** Places columns and rows, and draws on them. */
+/** Lays out the columns and rows, and renders the SVG elements. */
 class Paper {
   readonly width: number;
   readonly bottom: number;
@@ -126,7 +126,7 @@ class Paper {
     });
   }
 
-  /** Lines come first, then labels, which stay readable on top of them. */
+  /** Renders all lines before all labels, so that the labels stay readable. */
   arrows(): string[] {
     const drawn = this.#rows.flatMap((row, i) =>
       row.kind === 'mark' || row.kind === 'gap' ? [] : [this.#arrow(row, this.#y[i] as number)],
@@ -134,7 +134,7 @@ class Paper {
     return [...drawn.flatMap(({ lines }) => lines), ...drawn.map(({ label }) => label)];
   }
 
-  /** Drawn after the arrows, on top of them. */
+  /** Renders the marks, which are drawn on top of the arrows. */
   marks(): string[] {
     let last: string | undefined;
     return this.#rows.flatMap((row, i) => {
@@ -149,7 +149,7 @@ class Paper {
     });
   }
 
-  /** The final state of a key at each replica. */
+  /** Renders the final state of a key at each replica. */
   states(label: string, states: ReadonlyMap<string, string>, index: number): string[] {
     const y = this.bottom + index * ROW;
     const known = [...states].filter(([node]) => this.#x.has(node));
@@ -169,7 +169,7 @@ class Paper {
     return markBeside(before, this.#rows[i], this.#lanes) !== undefined;
   }
 
-  /** The line of a replica, dotted while it is down. */
+  /** Renders a replica's lifeline, which is dotted while it is down. */
   #life(lane: string, x: number): string[] {
     const parts: string[] = [];
     let from = this.#top;
@@ -218,8 +218,8 @@ class Paper {
   }
 
   /**
-   * The label runs along the arrow, near its head. It is above an arrow to the right and below one to the left, so that
-   * an answer from the head crosses neither. Labels of clients' requests and replies are above the left end.
+   * Renders the label along the arrow, near its head. It goes above a rightward arrow and below a leftward one, so that
+   * a response does not cross it. Labels of client requests and replies go above the left end.
    */
   #label(arrow: Arrow, begins: number, y: number): string {
     const text = xmlText(labelOf(arrow));
@@ -238,8 +238,8 @@ class Paper {
 }
 
 /**
- * Distances from the baseline of a label: to a line below it, to a line above it, to a head or cross below it, and
- * sideways from a head.
+ * The distances from a label's baseline to a line below it, to a line above it and to an arrowhead below it, and the
+ * horizontal distance to an arrowhead.
  */
 const OVER_LINE = 5;
 const UNDER_LINE = 13;
@@ -252,7 +252,7 @@ function labelOf(arrow: Arrow): string {
   return (arrow.labels[0] as string) + fate;
 }
 
-/** Widths of the columns, by the texts in them. */
+/** Computes the column widths from their labels. */
 function roomFor(rows: readonly Row[]): { readonly lane: number; readonly clients: number } {
   const widest = { mark: 0, message: 0, client: 0 };
   for (const row of rows) {
@@ -275,17 +275,17 @@ function round(x: number): number {
   return Math.round(x * 10) / 10;
 }
 
-/** True: the replica is down from this row on. Undefined: the row does not tell. */
+/** Returns whether the replica is down from this row on, or undefined if the row does not affect it. */
 function isDown(row: Row, node: string): boolean | undefined {
   if (row.kind === 'gap') return row.down.has(node);
   if (row.kind !== 'mark' || row.node !== node) return undefined;
   return row.tone === 'crash' ? true : row.tone === 'restart' ? false : undefined;
 }
 
-/** Width of a letter of a note. */
+/** The width of one character in a note. */
 const NOTE_LETTER = 7.3;
 
-/** Mean width of a letter, for the box behind it. */
+/** The average character width, used to size the box behind a label. */
 const LETTER = 6.7;
 
 function pill(x: number, y: number, tone: string, text: string): string[] {
@@ -296,7 +296,7 @@ function pill(x: number, y: number, tone: string, text: string): string[] {
   ];
 }
 
-/** CSS class of a key's state: keys that may be read look different. */
+/** Returns the CSS class for a key's state, which highlights keys that are readable. */
 function stateClass(text: string): string {
   return /(^|\s)V(?=\s|=|$)/.test(text) ? 'valid' : 'busy';
 }

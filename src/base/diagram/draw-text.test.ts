@@ -3,7 +3,7 @@ import type { TraceEvent } from '../trace-event.ts';
 import { drawText } from './draw-text.ts';
 import { CRASHED_WRITE } from './draw.case.ts';
 
-test('a write whose coordinator dies, as it is drawn on paper', () => {
+test('draws a write whose coordinator crashes', () => {
   const text = drawText(CRASHED_WRITE, {
     key: 'k0',
     title: 'A write whose coordinator dies',
@@ -21,7 +21,7 @@ A write whose coordinator dies
    0.350                 │◀───────────────────────┼─────────ACK 1.0────────┤ sent 0.130
                          │ V 1.0=7                │                        │
            ◀────c0 ok────┤                        │                        │
-                         ├╌╌╌╌╌╌╌╌╌VAL 1.0╌╌╌╌╌╌╌╌┼╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌▷  │ on its way
+                         ├╌╌╌╌╌╌╌╌╌VAL 1.0╌╌╌╌╌╌╌╌┼╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌▷  │ in flight
    0.500                 ├╌╌╌╌╌╌╌VAL 1.0╌╌╌╌╌╌╌✗  │                        │ lost
    0.600                 ✗ crash                  │                        │
    1.600                                          ═ view 2 {n2 n3}         │
@@ -32,14 +32,14 @@ A write whose coordinator dies
                                                   │ V 1.0=7                │
            ◀─────────────────c1 7─────────────────┤                        │
    3.100                 ● restart                │                        │
-     end                 ╧ up again               ╧ V 1.0=7                ╧ I 1.0=7
+     end                 ╧ restarted              ╧ V 1.0=7                ╧ I 1.0=7
 
-left out: messages about no key (1 HB)
+omitted: messages without a key (1 HB)
 k0 is valid again
 `);
 });
 
-test('columns: a hundred, unless the replicas need more', () => {
+test('uses 100 columns unless the replicas need more', () => {
   const wide = (events: readonly TraceEvent[]): number =>
     Math.max(
       ...drawText(events)
@@ -49,7 +49,7 @@ test('columns: a hundred, unless the replicas need more', () => {
   expect(wide(CRASHED_WRITE)).toBeLessThanOrEqual(100);
 });
 
-test('what a replica sends to itself ends too', () => {
+test('terminates the arrow of a message that a replica sends to itself', () => {
   const message = { id: '0', kind: 'gossip', text: '7' };
   const text = drawText([
     { at: 0, node: 'n1', type: 'send', to: 'n1', ...message },
@@ -58,7 +58,7 @@ test('what a replica sends to itself ends too', () => {
   expect(text).toContain('├╮ gossip 7, to itself');
 });
 
-test('several keys are named; steps are counted', () => {
+test('labels keys when there are several, and counts steps', () => {
   const two = CRASHED_WRITE.slice(1, 8).map((event, at) => ({ ...event, at }));
   const other = two.map((event) => ('key' in event ? { ...event, key: 'k1' } : event));
   const text = drawText([...two, ...other.map((event, i) => ({ ...event, at: 7 + i }))], {
@@ -69,7 +69,7 @@ test('several keys are named; steps are counted', () => {
   expect(text.split('\n')[0]).toMatch(/^ +step +clients/);
 });
 
-test('what is too long loses messages about no key, then its middle', () => {
+test('shortens a long trace by omitting keyless messages and then its middle', () => {
   const heartbeats = Array.from({ length: 300 }, (_, i): TraceEvent[] => [
     { at: i * 10, node: 'n2', type: 'send', id: `x${i}`, to: 'n3', kind: 'HB', text: `${i}` },
     {
@@ -83,18 +83,18 @@ test('what is too long loses messages about no key, then its middle', () => {
     },
   ]).flat();
   const all = [...CRASHED_WRITE, ...heartbeats].toSorted((a, b) => a.at - b.at);
-  expect(drawText(all)).toContain('left out: messages about no key (301 HB)');
-  expect(drawText(all)).not.toContain('rows left out');
+  expect(drawText(all)).toContain('omitted: messages without a key (301 HB)');
+  expect(drawText(all)).not.toContain('rows omitted');
   const cut = drawText(all, { keyless: true, rows: 60 });
-  expect(cut).toContain('rows left out');
+  expect(cut).toContain('rows omitted');
   expect(cut.split('\n').length).toBeLessThan(66);
   const short = drawText(CRASHED_WRITE, { rows: 12 });
-  expect(short).toMatch(/⋮ +11 rows left out +⋮/);
-  // It crashed in between.
+  expect(short).toMatch(/⋮ +11 rows omitted +⋮/);
+  // The replica crashed in the omitted part.
   expect(short).toMatch(/2\.600 {20,}◷ timer replay k0/);
 });
 
-test('a window shows what happened in it', () => {
+test('shows only the events inside a time window', () => {
   const text = drawText(CRASHED_WRITE, { from: 100, to: 140 });
   expect(text).toContain('INV 1.0');
   expect(text).not.toContain('write 7');

@@ -1,6 +1,6 @@
 /**
- * A trace as a message sequence diagram for a terminal: time goes down, every replica is a column,
- * every message an arrow at the time at which it arrives.
+ * Renders a trace as a sequence diagram for a terminal. Time runs downward, each replica is a column, and each message
+ * is an arrow drawn at its arrival time.
  */
 import { cut } from '../cut.ts';
 import type { TraceEvent } from '../trace-event.ts';
@@ -18,7 +18,7 @@ import {
 import { clockOf, type DrawOptions, sentNote, notesOf } from './times.ts';
 
 export interface TextOptions extends RowOptions, DrawOptions {
-  /** Width in characters. Default 100; more if the replicas need it. */
+  /** The width in characters. Defaults to 100, or more if the replicas need it. */
   readonly columns?: number;
 }
 
@@ -26,7 +26,7 @@ const DEFAULT_COLUMNS = 100;
 const LEAST_LANE = 12;
 const MOST_LANE = 26;
 
-/** The diagram as lines, with a line break at the end. Pure: equal traces give equal texts. */
+/** Returns the diagram as text with a trailing newline. The output is deterministic. */
 export function drawText(events: readonly TraceEvent[], options: TextOptions = {}): string {
   const { lanes, rows, end, remarks } = rowsOf(events, options);
   const clock = clockOf(rows, options);
@@ -57,7 +57,7 @@ export function drawText(events: readonly TraceEvent[], options: TextOptions = {
   return [...title, ...lines, ...foot, ''].map((line) => line.trimEnd()).join('\n');
 }
 
-/** Places the columns, and draws lines on them. */
+/** Lays out the columns and renders the lines. */
 class Sheet {
   readonly #x = new Map<string, number>();
   readonly #gutter: number;
@@ -70,7 +70,7 @@ class Sheet {
     const clients = lanes[0] === CLIENTS ? clientWidth(rows) : 0;
     const nodes = lanes.filter((lane) => lane !== CLIENTS);
     const left = gutter + 2 + clients;
-    // The last lane needs room for states and for remarks on its right.
+    // The last lane needs space on its right for states and notes.
     const wide = Math.floor((columns - left) / Math.max(1, nodes.length));
     const lane = Math.max(LEAST_LANE, Math.min(MOST_LANE, wide));
     this.#lane = lane;
@@ -120,7 +120,7 @@ class Sheet {
     return line.join('');
   }
 
-  /** The state of a key at each replica. */
+  /** Renders the state of a key at each replica. */
   states(label: string, states: ReadonlyMap<string, string>): string {
     const line = this.#blank(label);
     for (const [node, text] of states)
@@ -146,8 +146,8 @@ class Sheet {
   }
 
   /**
-   * Writes the label of an arrow between the sender and the first column on the way, or wherever there is room. For a
-   * client's request it stands at the client's end. Returns the part that had no room.
+   * Writes an arrow's label between the sender and the first column that it crosses, or wherever it fits. The label of
+   * a client request goes at the client's end. Returns the part that did not fit.
    */
   #label(line: string[], arrow: Arrow, from: number, head: number): string {
     const [full = '', ...shorter] = arrow.labels;
@@ -192,7 +192,7 @@ const SIGNS: Readonly<Record<Mark['tone'], string>> = {
   note: '│',
 };
 
-/** Width of the clients' column, which holds the texts of their requests. */
+/** Returns the width of the clients' column, which holds the text of their requests. */
 function clientWidth(rows: readonly Row[]): number {
   const said = rows.flatMap((row) =>
     row.kind === 'request' || row.kind === 'reply' ? [(row.labels[0] as string).length] : [],

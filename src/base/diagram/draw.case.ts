@@ -1,4 +1,6 @@
-/** A write whose coordinator dies before everybody has heard of its end: a trace with one of everything. */
+/**
+ * A trace with every kind of event, in which a write's coordinator crashes before all replicas learn that it committed.
+ */
 import type { TraceEvent } from '../trace-event.ts';
 
 const INV = { kind: 'INV', key: 'k0', ts: '1.0', text: '="7"' } as const;

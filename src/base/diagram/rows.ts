@@ -1,28 +1,28 @@
 /**
- * A trace as the rows of a message sequence diagram, to be drawn as text or as SVG.
+ * Converts a trace to the rows of a sequence diagram, for rendering as text or SVG.
  *
- * A row is one arrow, which arrives or is lost, or one mark at a replica: its state, a view, a crash. An arrow is in
- * the row in which it arrives, and knows the row in which it was sent. If there are too many rows, messages without a
- * key (heartbeats) are left out first, then the middle of what is still too long.
+ * A row is either an arrow for a delivered or lost message, or a mark on a replica, such as a state, a view or a crash.
+ * An arrow is placed in the row where it arrives and records the row where it was sent. If there are too many rows,
+ * keyless messages such as heartbeats are omitted first, and then the middle of the trace.
  */
 import { count, plural } from '../figures.ts';
 import type { NodeName } from '../operation.ts';
 import type { MessageEvent, ShownEvent, TraceEvent, TraceMessage } from '../trace-event.ts';
 
-/** The column of all clients; the others are named as their replicas. */
+/** The name of the column that all clients share. Other columns are named after their replicas. */
 export const CLIENTS = 'clients';
 
 export interface RowOptions {
-  /** Events about this key only; absent: about all. */
+  /** Restricts the diagram to the events for this key. */
   readonly key?: string;
-  /** In the unit of the events' `at`; absent: the first and the last event. */
+  /** The time window, in the unit of the events' `at`. Defaults to the whole trace. */
   readonly from?: number;
   readonly to?: number;
-  /** Maximum number of rows; with more, some are left out. Default 120. */
+  /** The maximum number of rows, above which some are omitted. Defaults to 120. */
   readonly rows?: number;
   /**
-   * True: messages without a key (heartbeats, say) are always drawn; false: never. Default: they are drawn if there is
-   * room and no key was asked for.
+   * Whether to draw messages without a key, such as heartbeats. By default, they are drawn if they fit and no key was
+   * selected.
    */
   readonly keyless?: boolean;
 }
@@ -32,17 +32,17 @@ export interface Arrow {
   readonly at: number;
   readonly from: string;
   readonly to: string;
-  /** The label in several lengths, the longest first; the first that fits is drawn. */
+  /** The variants of the label, longest first. The first one that fits is drawn. */
   readonly labels: readonly string[];
   readonly key: string | undefined;
-  /** `lost`: it never arrives. `open`: it had not arrived when the trace ended. */
+  /** A `lost` message never arrives, and an `open` one was still in flight when the trace ended. */
   readonly fate: 'arrived' | 'lost' | 'open';
-  /** When it left. */
+  /** The time at which the message was sent. */
   readonly sentAt: number;
-  /** Index of the row at which it left. */
+  /** The index of the row in which the message was sent. */
   sentRow: number;
   readonly outcome?: 'ok' | 'fail' | 'info';
-  /** `open`: other receivers of the same message that it has not reached either. */
+  /** For an `open` message, the other recipients that have not received it either. */
   readonly others: string[];
 }
 
@@ -58,25 +58,25 @@ export interface Gap {
   readonly kind: 'gap';
   readonly at: number;
   readonly text: string;
-  /** Replicas that are down after the gap. */
+  /** The replicas that are down after the gap. */
   readonly down: ReadonlySet<NodeName>;
 }
 
 export type Row = Arrow | Mark | Gap;
 
 export interface Rows {
-  /** Columns from left to right: the clients, if any are named, then the replicas. */
+  /** The columns from left to right: the clients, if any are named, and then the replicas. */
   readonly lanes: readonly string[];
   readonly rows: readonly Row[];
-  /** Printed state of each key at each replica at the end of the trace. */
+  /** The formatted state of each key at each replica at the end of the trace. */
   readonly end: ReadonlyMap<string, ReadonlyMap<NodeName, string>>;
-  /** What was left out, in words. */
+  /** Notes that describe what was omitted. */
   readonly remarks: readonly string[];
 }
 
 const DEFAULT_ROWS = 120;
 
-/** The rows of a trace. Recorded inputs and outputs of machines are skipped. */
+/** Builds the rows for a trace, skipping the recorded inputs and outputs of state machines. */
 export function rowsOf(events: readonly TraceEvent[], options: RowOptions = {}): Rows {
   const limit = options.rows ?? DEFAULT_ROWS;
   const asked = events.filter((event): event is ShownEvent => isChosen(event, options));
@@ -84,7 +84,7 @@ export function rowsOf(events: readonly TraceEvent[], options: RowOptions = {}):
   const keys = new Set(chosen.map(keyOf).filter((key) => key !== undefined));
   const whole = new Rower(chosen, keys.size > 1);
   const keyed = chosen.filter((event) => !isKeyless(event));
-  // If updates go through a log no message names a key, and nothing would be left without these.
+  // In log-based protocols no message has a key, so omitting keyless messages would leave nothing.
   const isKeyed = keyed.some((event) => 'id' in event);
   const spare =
     isKeyed && !(options.keyless ?? (options.key === undefined && whole.rows.length <= limit));
@@ -99,8 +99,8 @@ export function rowsOf(events: readonly TraceEvent[], options: RowOptions = {}):
 }
 
 /**
- * The mark that is drawn in the row of an arrow, to the right of its head: the new state of the receiver. Undefined:
- * the next row is no such mark, or the arrow points to the left.
+ * Returns the mark for the receiver's new state, which shares the arrow's row to the right of its head. Returns
+ * undefined if the next row is not such a mark or the arrow points left.
  */
 export function markBeside(
   arrow: Arrow,
@@ -112,7 +112,7 @@ export function markBeside(
   return rightward && arrow.fate === 'arrived' ? next : undefined;
 }
 
-/** Leaves out how it began (views, leases, timers, messages without a key), unless nothing else happens. */
+/** Omits the startup events (views, leases, timers and keyless messages), unless there are no others. */
 function withoutStart(events: readonly ShownEvent[]): readonly ShownEvent[] {
   const first = events.findIndex((event) => !STARTING.has(event.type) && !isKeyless(event));
   return events.slice(Math.max(0, first));
@@ -131,7 +131,7 @@ function keyOf(event: ShownEvent): string | undefined {
   return 'key' in event ? event.key : undefined;
 }
 
-/** True: a message without a key: about membership, or a request that names none. */
+/** Returns whether the event is a message without a key, such as a membership message. */
 function isKeyless(event: ShownEvent): boolean {
   return 'id' in event && event.key === undefined;
 }
@@ -142,10 +142,10 @@ function leftOut(events: readonly ShownEvent[]): string {
     if (event.type === 'send') kinds.set(event.kind, (kinds.get(event.kind) ?? 0) + 1);
   const most = [...kinds].toSorted((a, b) => b[1] - a[1]);
   const said = most.map(([kind, times]) => `${count(times)} ${kind}`);
-  return `left out: messages about no key (${said.join(', ')})`;
+  return `omitted: messages without a key (${said.join(', ')})`;
 }
 
-/** All clients share one column; replicas are in the order of their numbers. */
+/** Returns the column names: one for all clients, followed by the replicas in numeric order. */
 function lanesOf(rows: readonly Row[]): string[] {
   const names = new Set<string>();
   for (const row of rows)
@@ -164,7 +164,7 @@ class Rower {
   readonly #sends = new Map<string, { at: number; row: number }>();
   readonly #arrived: ReadonlySet<string>;
   readonly #clients: ReadonlyMap<string, string>;
-  /** A timer that went off. It gets a row only if it has an effect. */
+  /** The timer that fired last. It gets a row only if it has an effect. */
   #timer: Mark | undefined;
 
   constructor(events: readonly ShownEvent[], manyKeys: boolean) {
@@ -213,7 +213,7 @@ class Rower {
     });
   }
 
-  /** Joins messages that were sent to several receivers at once, if none of them got it, into one row. */
+  /** Merges a broadcast into one row if none of its recipients received it. */
   #joins(event: Extract<MessageEvent, { type: 'send' }>, label: string | undefined): boolean {
     const last = this.rows.at(-1);
     if (last?.kind !== 'message' || last.fate !== 'open') return false;
@@ -259,7 +259,7 @@ class Rower {
         this.#push(event, 'view', event.text);
         break;
       case 'lease':
-        this.#push(event, 'lease', event.held ? 'has a lease' : 'lease is over');
+        this.#push(event, 'lease', event.held ? 'lease acquired' : 'lease expired');
         break;
       case 'log':
         this.#push(event, 'state', event.text);
@@ -269,7 +269,7 @@ class Rower {
         this.#push(event, 'crash', 'crash');
         break;
       case 'restart':
-        for (const states of this.end.values()) states.set(event.node, 'up again');
+        for (const states of this.end.values()) states.set(event.node, 'restarted');
         this.#push(event, 'restart', 'restart');
         break;
       case 'fault':
@@ -290,12 +290,12 @@ function markOf({ at, node }: ShownEvent, tone: Mark['tone'], text: string): Mar
   return { kind: 'mark', at, node, tone, text };
 }
 
-/** True: it is an effect of what happened before it in the same step. */
+/** Returns whether the event is an effect of an earlier event in the same step. */
 function follows(event: ShownEvent): boolean {
   return event.type === 'send' || event.type === 'state' || event.type === 'reply';
 }
 
-/** Names of clients by node and request, for replies that do not name the client. */
+/** Maps each node and request to its client, for replies that do not name one. */
 function namedClients(events: readonly ShownEvent[]): Map<string, string> {
   const names = new Map<string, string>();
   for (const event of events)
@@ -316,7 +316,7 @@ function faultText(event: Extract<ShownEvent, { type: 'fault' }>): string {
   return event.begins ? what : `end of ${event.kind}`;
 }
 
-/** Keeps the beginning and more of the end, where the important part usually is. */
+/** Omits the middle rows. More of the end is kept, because that is usually where the problem is. */
 function elide(rows: readonly Exclude<Row, Gap>[], limit: number): Row[] {
   if (rows.length <= limit) return [...rows];
   const head = Math.max(1, Math.floor(limit / 3));
@@ -325,7 +325,7 @@ function elide(rows: readonly Exclude<Row, Gap>[], limit: number): Row[] {
   const gap: Gap = {
     kind: 'gap',
     at: (rows[head] as Row).at,
-    text: `${plural(gone, 'row')} left out`,
+    text: `${plural(gone, 'row')} omitted`,
     down: downAfter(rows.slice(0, head + gone)),
   };
   const moved = rows.slice(-tail).map((row) => {
@@ -345,7 +345,7 @@ function downAfter(rows: readonly Row[]): Set<NodeName> {
   return down;
 }
 
-/** New index of a row after `gone` rows behind `head` were replaced by one gap. */
+/** Returns a row's new index after the `omitted` rows that follow `head` are replaced by one gap. */
 function placeOf(row: number, head: number, gone: number): number {
   if (row < head) return row;
   return row < head + gone ? head : row - gone + 1;

@@ -1,24 +1,27 @@
-/** Shared by text and SVG diagrams: titles, notes, and the format of times. */
+/** The titles, notes and time formats shared by the text and SVG diagrams. */
 import type { Arrow, Row } from './rows.ts';
 
 export interface DrawOptions {
-  /** Above the diagram. */
+  /** The title above the diagram. */
   readonly title?: string;
-  /** Notes below it: what is wrong, how to repeat it. */
+  /** The notes below the diagram, such as the violation and how to reproduce it. */
   readonly notes?: readonly string[];
-  /** `steps`: the events' `at` counts steps (an explored path). Default: it is µs, printed as ms. */
+  /**
+   * With `steps`, the events' `at` counts the steps of an explored path. By default it is in microseconds and is
+   * printed in milliseconds.
+   */
   readonly clock?: 'time' | 'steps';
 }
 
-/** What stands below the diagram, line by line. */
+/** Returns the lines that go below the diagram. */
 export function notesOf(remarks: readonly string[], { notes = [] }: DrawOptions): string[] {
   return [...remarks, ...notes].flatMap((note) => note.split('\n'));
 }
 
-/** The format of times. */
+/** A formatter for event times. */
 export interface Clock {
   readonly unit: string;
-  /** Characters of the widest time. */
+  /** The width of the longest time, in characters. */
   readonly width: number;
   text(at: number): string;
 }
@@ -30,12 +33,12 @@ export function clockOf(rows: readonly Row[], { clock }: DrawOptions): Clock {
   return { unit: steps ? 'step' : 'ms', width: Math.max(8, last), text };
 }
 
-/** The remark on a message that had not arrived when the trace ended. */
+/** Returns the note for a message that was still in flight when the trace ended. */
 export function openNote({ to, others }: Arrow): string {
-  return others.length === 0 ? 'on its way' : `on its way to ${[to, ...others].join(' ')}`;
+  return others.length === 0 ? 'in flight' : `in flight to ${[to, ...others].join(' ')}`;
 }
 
-/** The remark on when a message was sent; empty if nothing unrelated happened between that and its arrival. */
+/** Returns a note on when a message was sent, or an empty string if nothing unrelated happened before it arrived. */
 export function sentNote(rows: readonly Row[], index: number, clock: Clock): string {
   const row = rows[index] as Row;
   if (row.kind !== 'message') return '';

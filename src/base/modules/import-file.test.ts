@@ -1,4 +1,4 @@
-/** Every kind of project and file, on the Node that runs the tests; `.ci/package` has the other versions. */
+/** Tests every kind of project and file on the current Node version. `.ci/package` covers the other versions. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -23,7 +23,7 @@ describe.each([
   ['commonjs', '{ "type": "commonjs" }'],
   ['silent', '{}'],
   ['none', undefined],
-])('in a project that says %s', (name, project) => {
+])('in a project with %s', (name, project) => {
   if (project !== undefined) write(`${name}/package.json`, project);
   write(`${name}/helper.ts`, 'export const x: number = 1;');
 
@@ -43,13 +43,13 @@ describe.each([
   });
 });
 
-test('a file of CommonJS in a project of CommonJS', async () => {
+test('imports a CommonJS file in a CommonJS project', async () => {
   write('old/package.json', '{ "type": "commonjs" }');
   const module = await importFile(write('old/x.js', 'module.exports = { x: 1 };'));
   expect(module.default).toEqual({ x: 1 });
 });
 
-test('what the file throws comes through, and it runs once', async () => {
+test('propagates an error thrown by the file and runs it only once', async () => {
   write('throws/package.json', '{ "type": "module" }');
   const text = 'globalThis.ran = (globalThis.ran ?? 0) + 1;\nthrow new RangeError("mine");';
   await expect(importFile(write('throws/x.ts', text))).rejects.toThrow('mine');

@@ -1,15 +1,14 @@
 /**
- * Users' files of code, in JavaScript or TypeScript, as they stand and on every Node: where this Node takes
- * a file by itself it does, and jiti does the rest. That is TypeScript before Node 22.18, below
- * `node_modules`, with enums and imports without an ending, and in a project whose package.json says
- * "commonjs", as `npm init` writes it, or nothing.
+ * Imports a user's JavaScript or TypeScript file on any Node version, natively if possible and through jiti otherwise.
+ * jiti is needed for TypeScript before Node 22.18, under `node_modules`, with enums or extensionless imports, and in
+ * projects whose package.json has no type or the "commonjs" type that `npm init` writes.
  */
 import { readFile } from 'node:fs/promises';
 import { dirname, extname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { types } from 'node:util';
 
-/** The exports of the file at this absolute path. Throws what the file throws, or a SyntaxError. */
+/** Returns the exports of the file at an absolute path. Throws any error that the file throws, or a SyntaxError. */
 export async function importFile(path: string): Promise<{ readonly default?: unknown }> {
   if (await isForNode(path)) {
     try {
@@ -24,10 +23,10 @@ export async function importFile(path: string): Promise<{ readonly default?: unk
     path,
   );
   const isModule = exports.__esModule === true || types.isModuleNamespaceObject(exports);
-  return isModule ? exports : { default: exports }; // as Node does with CommonJS
+  return isModule ? exports : { default: exports }; // Node wraps CommonJS exports in the same way.
 }
 
-/** Node refused the file, or one that it imports, before a line of it had run. */
+/** The error codes with which Node rejects a file or one of its imports before running any of it. */
 const NOT_BEGUN = new Set([
   'ERR_MODULE_NOT_FOUND',
   'ERR_UNKNOWN_FILE_EXTENSION',
@@ -36,7 +35,7 @@ const NOT_BEGUN = new Set([
   'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX',
 ]);
 
-/** Whether Node takes it for an ES module without a warning. */
+/** Returns whether Node can import the file natively without a warning. */
 async function isForNode(path: string): Promise<boolean> {
   const ending = extname(path);
   const typed = ending.endsWith('ts');
@@ -45,7 +44,7 @@ async function isForNode(path: string): Promise<boolean> {
   return ending.startsWith('.m') || (await typeOfPackage(dirname(path))) === 'module';
 }
 
-/** "type" of the package.json that Node goes by: the nearest above. */
+/** Returns the "type" field of the nearest enclosing package.json. */
 async function typeOfPackage(folder: string): Promise<unknown> {
   try {
     const text = await readFile(join(folder, 'package.json'), 'utf8');

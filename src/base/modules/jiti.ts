@@ -1,2 +1,2 @@
-/** Of its own, so that the build can put it and the compiler that it brings into one file (`scripts/bundle.js`). */
+/** A separate module, so that the build can bundle jiti and its compiler into one file (`scripts/bundle.js`). */
 export { createJiti } from 'jiti/static';

@@ -1,4 +1,7 @@
-/** What `--init` means for a history: its text is JSON, or else whatever of its readings the history bears out. */
+/**
+ * Interprets `--init` for a history. The argument is parsed as JSON, or else in whichever other syntax is consistent
+ * with the history.
+ */
 import type { Value } from '../../base/operation.ts';
 import type { History } from '../../history/event.ts';
 import { EdnMap, ednValue, formAt } from '../../history/formats/edn.ts';
@@ -7,12 +10,15 @@ import { asIn, holds } from '../../history/normalize/same-text.ts';
 import type { CheckJob } from './checked.ts';
 
 interface Beginning {
-  /** Of all keys. */
+  /** The initial value of every key. */
   readonly initial?: Value | undefined;
   readonly initials?: Initials | undefined;
 }
 
-/** With numbers as text where the history has them so. `headed`: it is one of ours, which tell numbers from text. */
+/**
+ * Resolves the initial values, converting numbers to strings if the history stores them as strings. `headed` marks a
+ * native hermes history, which needs no such conversion.
+ */
 export function beginningOf(
   job: CheckJob,
   history: History,
@@ -24,7 +30,9 @@ export function beginningOf(
     other !== undefined && !holds(history, typed as string) && hasKeys(history, other);
   const { initial, initials } = isMeant ? other : { initial: typed, initials: job.initials };
   const notes = isMeant
-    ? [`--init is taken as ${JSON.stringify(initials ?? initial)}: the history has no such text`]
+    ? [
+        `--init was parsed as ${JSON.stringify(initials ?? initial)} because the history does not contain it as a string`,
+      ]
     : [];
   if (headed || (initial ?? initials) === undefined) return { initial, initials, notes };
   const formed = asIn(history);
@@ -36,7 +44,10 @@ export function beginningOf(
   };
 }
 
-/** What else a text may say: `x=1,y=2`, `{x: 1}`, and as EDN `{:x 1}`, `[1 2]`, `:empty`, `nil`. Undefined: nothing. */
+/**
+ * Parses the alternative syntaxes `x=1,y=2` and `{x: 1}`, and EDN such as `{:x 1}`, `[1 2]`, `:empty` or `nil`. Returns
+ * undefined if none applies.
+ */
 export function otherReading(text: Value | undefined): Beginning | undefined {
   if (typeof text !== 'string' || !/^[[{:]|=|^nil$/.test(text)) return undefined;
   const edn = text.startsWith('{')

@@ -1,32 +1,32 @@
-/** Names and words that may say something else: none of them decides a verdict by itself. */
+/** Tests ambiguous field names and values, none of which may decide a verdict on its own. */
 import { describe, expect, test } from 'vitest';
 import { events, judged, judgesBoth, operations, rows } from './brought.case.ts';
 
 const table = (...lines: readonly string[]): string => lines.join('\n');
 
-describe('beside what an event says', () => {
+describe('additional event fields', () => {
   judgesBoth({
-    'numbers that each client gives': (read) => {
+    'per-client sequence numbers': (read) => {
       const numbers = [1, 2, 3, 4, 1, 2];
       const cells = events(read).map((event, i) => [...event, numbers[i]].join(','));
       return table('client,event,op,value,seq', ...cells);
     },
-    'a reply that is no answer': (read) =>
+    'a reply field that is not a result': (read) =>
       rows(operations(read).map((one) => ({ ...one, reply: 'ACK 7' }))),
-    'a result that is no answer': (read) =>
+    'a result field that is not a read value': (read) =>
       rows(operations(read).map((one, i) => ({ ...one, result: `done in ${i} steps` }))),
-    'an answer that stands in its own column': (read) =>
+    'a read result in a separate column': (read) =>
       table(
         'client,op,value,reply,start,end',
         '0,write,1,OK,1,2',
         '0,write,2,OK,3,4',
         `1,read,,${read},5,6`,
       ),
-    'more times than two': (read) =>
+    'more than two timestamps': (read) =>
       rows(operations(read).map((one) => ({ ...one, request_time: 0.5, response_time: 0.2 }))),
-    'a register that is its value': (read) =>
+    'a register field that holds the value': (read) =>
       rows(operations(read).map((one) => ({ ...one, register: one.value }))),
-    'addresses with what was written': (read) =>
+    'URLs that contain the written value': (read) =>
       rows(
         operations(read).map(({ op, value, ...rest }) => ({
           ...rest,
@@ -35,7 +35,7 @@ describe('beside what an event says', () => {
           value,
         })),
       ),
-    'addresses that say what is done': (read) =>
+    'URLs that name the operation': (read) =>
       rows(
         operations(read).map(({ op, value, ...rest }) => ({
           ...rest,
@@ -44,7 +44,7 @@ describe('beside what an event says', () => {
           value,
         })),
       ),
-    'addresses with a number for each request, and who asks': (read) =>
+    'URLs with a request id and a client id': (read) =>
       rows(
         operations(read).map(({ op, ...rest }, i) => ({
           ...rest,
@@ -52,27 +52,27 @@ describe('beside what an event says', () => {
           url: `/x?rid=${i}&client=${rest.client}${i > 1 ? '' : '&timeout=5s'}`,
         })),
       ),
-    'a code of failures alone': (read) =>
+    'a code that only failures have': (read) =>
       rows([
         ...operations(read).map((one) => ({ ...one, status_code: '' })),
         { client: 2, op: 'write', value: 9, start: 7, end: 8, status_code: 500 },
       ]),
-    'a key that is called like a failure': (read) =>
+    'a key whose name resembles a failure': (read) =>
       rows(operations(read).map((one) => ({ ...one, variable: 'error' }))),
-    'a list of each node, where clients have the same numbers': (read) => {
+    'per-node lists that reuse client ids': (read) => {
       const [first, second, last] = operations(read).map((one) => ({ ...one, client: 0 }));
       return rows([
         { node: 'n1', operations: [first, last] },
         { node: 'n2', operations: [second] },
       ]);
     },
-    'a summary behind the events of a log': (read) =>
+    'a summary after the events of a log': (read) =>
       `began\n${rows([...operations(read), { slowest: operations(1), failed: operations(2) }])}`,
-    'pairs in a text of an object over several lines': (read) =>
+    'pairs in a string of a multi-line object': (read) =>
       `began\n${operations(read)
         .map((one) => JSON.stringify({ ...one, note: 'client=0 op=write value=7' }, null, 1))
         .join('\n')}`,
-    'times without hours, client by client': (read) => {
+    'times without hours, grouped by client': (read) => {
       const minutes = ['00', 10, 20, 30, 40, 50];
       const of = (client: number, value: number, late: number): string[] =>
         minutes.map(
@@ -86,9 +86,9 @@ describe('beside what an event says', () => {
         `1,read,1,${read},55:00.0,55:01.0`,
       );
     },
-    'a message that holds JSON': (read) =>
+    'a message that contains JSON': (read) =>
       rows(operations(read).map((one) => ({ ...one, message: '{"took":1}' }))),
-    'a message that holds JSON, among other lines': (read) =>
+    'a message that contains JSON, among other lines': (read) =>
       `notes of the run\n${rows(operations(read).map((one) => ({ ...one, message: '{"took":1}' })))}`,
     'the name of the run': (read) =>
       JSON.stringify({
@@ -98,7 +98,7 @@ describe('beside what an event says', () => {
     'a comment at the very end': (read) => `${JSON.stringify(operations(read))} // end`,
   });
 
-  test('a register that changes while an operation goes on is no key', async () => {
+  test('does not treat a field that changes during an operation as the key', async () => {
     const told = (read: number): string =>
       rows(
         events(read).map(([process, type, f, value], i) => ({
@@ -109,7 +109,7 @@ describe('beside what an event says', () => {
     expect(await judged(told(2))).toMatch(/^true/);
   });
 
-  test('addresses may name the key behind a question mark', async () => {
+  test('reads the key from the query string of a URL', async () => {
     const call = (method: string, url: string, value: number, start: number): object => ({
       ...{ client: start, method, url, value, start, end: start + 1 },
     });
@@ -121,11 +121,11 @@ describe('beside what an event says', () => {
       ]);
     const said = await judged(told(1));
     expect(said).toMatch(/^true/);
-    expect(said).toContain('keys are the addresses with their key, and no other parameters');
+    expect(said).toContain('keys are the URLs with their key and no other parameters');
     expect(await judged(told(2))).toMatch(/^false/);
   });
 
-  test('a result is the answer where it is the value, too', async () => {
+  test('uses the result field as the response even if it also holds the value', async () => {
     const told = (...results: readonly number[]): string =>
       table(
         'client,op,value,result,start,end',
@@ -136,11 +136,13 @@ describe('beside what an event says', () => {
       [2, 2, 99],
       [99, 98, 2],
     ])
-      expect(await judged(told(...results))).toMatch(/^false\n.*returned 99, but nobody/);
+      expect(await judged(told(...results))).toMatch(
+        /^false\n.*returned 99, but that value was never/,
+      );
     expect(await judged(told(7, 8, 9))).toMatch(/^true\n[^]*--map result=FIELD/);
   });
 
-  test('addresses that are written and read are keys', async () => {
+  test('treats addresses that are written and read as keys', async () => {
     const call = (method: string, path: string, value: number, start: number): object => ({
       ...{ client: start, method, path, value, start, end: start + 1 },
     });
@@ -151,7 +153,7 @@ describe('beside what an event says', () => {
   });
 });
 
-describe('a write that failed', () => {
+describe('detecting failed writes', () => {
   const judgedWith = (second: object, read: number): Promise<string> => {
     const [one, two, three] = operations(read);
     return judged(rows([one, { ...two, ...second }, three].map((each) => ({ ...each }))));
@@ -161,7 +163,7 @@ describe('a write that failed', () => {
     ['state', 'done', 'failed'],
     ['status_code', 200, 500],
     ['result', 'stored', 'rpc error: code = Unavailable'],
-  ])('by %s: %s or %s', async (name, good, bad) => {
+  ])('uses the field %s with values %s and %s', async (name, good, bad) => {
     const told = (second: unknown): readonly object[] =>
       operations(1).map((one, i) => ({ ...one, [name]: i === 1 ? second : good }));
     const saved = (all: readonly object[]): string =>
@@ -179,14 +181,14 @@ describe('a write that failed', () => {
     ['http_code', 200, ''],
     ['http_code', '200', '503'],
     ['status_code', 0, 14],
-  ])('by a code that is none of success: %s of %s or %s', async (name, good, bad) => {
+  ])('uses a non-success code: %s with values %s and %s', async (name, good, bad) => {
     const told = (second: unknown): string =>
       rows(operations(1).map((one, i) => ({ ...one, [name]: i === 1 ? second : good })));
     expect(await judged(told(bad))).toMatch(/^true/);
     expect(await judged(told(good))).toMatch(/^false/);
   });
 
-  test('by a kind beside its times', async () => {
+  test('uses a type field in a row with start and end times', async () => {
     const kinds = (kind: string): string =>
       rows(operations(1).map((one, i) => ({ ...one, kind: i === 1 ? kind : 'ok' })));
     expect(await judged(kinds('fail'))).toMatch(/^true/);
@@ -194,11 +196,11 @@ describe('a write that failed', () => {
   });
 
   test.each(['leader changed', 'EOF', '{"code":14,"detail":"x"}'])(
-    'by a message that others have not: %s',
+    'uses a message that other rows lack: %s',
     async (message) => {
       const said = await judgedWith({ message }, 1);
       expect(said).toMatch(/^true/);
-      expect(said).toContain('1 operation with a message, which others have not');
+      expect(said).toContain('1 operation with a message that others lack');
       expect(await judgedWith({ message }, 3)).toMatch(/^false/);
     },
   );
@@ -209,25 +211,25 @@ test.each([
   'read of key x: no leader',
   'key x is locked, not retried',
   'lookup n2: not found',
-])('a read that failed with "%s" found nothing out', async (error) => {
+])('ignores a read that failed with "%s"', async (error) => {
   const write = { client: 0, op: 'put', key: 'x', value: 1, start: 1, end: 2 };
   const failed = { client: 1, op: 'get', key: 'x', start: 3, end: 4, error };
   const read = { client: 1, op: 'get', key: 'x', value: 1, start: 5, end: 6 };
   expect(await judged(rows([write, failed, read]))).toMatch(/^true/);
   const absent = { ...failed, error: 'get x: key not found' };
   expect(await judged(rows([write, absent, read]))).toMatch(/^false/);
-  // Whoever says that it failed is taken at his word.
+  // An explicit failure status takes precedence.
   expect(await judged(rows([write, { ...absent, status: 'fail' }, read]))).toMatch(/^true/);
 });
 
 test.each([
   table('client,op,value,start,end,note', '0,write,1,1,2,', '1,read,1,3,4,', '1,,,5,6,reconnected'),
   rows([...operations(2), { client: 1, note: 'reconnected', start: 7, end: 8 }]),
-])('a row without an operation repeats none', async (text) => {
-  expect(await judged(text)).toMatch(/^refused: .*"f" is null/);
+])('does not fill in a missing operation name from the previous row', async (text) => {
+  expect(await judged(text)).toMatch(/^rejected: .*"f" is null/);
 });
 
-test('the ends of events may leave out what was done', async () => {
+test('accepts completions that omit the operation name', async () => {
   const told = (read: number): string =>
     `INFO starting\n${rows(
       events(read).map(([client, event, op, value]) => ({
@@ -239,7 +241,7 @@ test('the ends of events may leave out what was done', async () => {
   expect(await judged(told(2))).toMatch(/^true/);
 });
 
-test('reads of lists with one value each are no set, and --model says otherwise', async () => {
+test('does not infer a set from reads of single-element lists unless --model specifies it', async () => {
   const told = (...seen: readonly (readonly number[])[]): string =>
     rows([
       { process: 0, type: 'invoke', f: 'write', value: 1 },
@@ -250,27 +252,29 @@ test('reads of lists with one value each are no set, and --model says otherwise'
       ]),
     ]);
   const alone = await judged(told([1]));
-  expect(alone).toMatch(/^false\n.*returned \[1\], but nobody ever wrote that/);
+  expect(alone).toMatch(/^false\n.*returned \[1\], but that value was never written/);
   expect(alone).toContain('--model set');
   expect(await judged(told([1]), { model: 'set' })).toMatch(/^true/);
   expect(await judged(told([1, 2]), { model: 'register' })).toMatch(/^false\n.*returned \[1 2\]/);
 });
 
-test('a list without values is that of a set', async () => {
+test('treats an empty list as a read of a set', async () => {
   const told = (last: readonly number[]): string =>
     table(
       'client,op,value,start,end',
       ...['1,get,[],1,2', '0,put,1,3,4', `1,get,${JSON.stringify(last)},5,6`],
     );
-  expect(await judged(told([1]))).toMatch(/^true\n[^]*write as add .*else --model register/);
+  expect(await judged(told([1]))).toMatch(
+    /^true\n[^]*write as add .*override with --model register/,
+  );
   expect(await judged(told([]))).toMatch(/^false/);
 });
 
-describe('values of two parts', () => {
+describe('two-element values', () => {
   describe.each([
     ['write', 'read'],
     ['put', 'get'],
-  ])('of %s and %s', (write, read) => {
+  ])('with parts %s and %s', (write, read) => {
     const told = (...all: readonly (readonly [op: string, value: string])[]): string =>
       table(
         'client,op,value,start,end',
@@ -281,23 +285,25 @@ describe('values of two parts', () => {
       [write, '[2, 6]'],
     ] as const;
 
-    test('are one value, or a key with its value: --independent tells', async () => {
+    test('uses --independent to choose between a single value and a key-value tuple', async () => {
       const text = told(...writes, [read, '[1, 5]']);
-      expect(await judged(text)).toMatch(/^false\n[^]*--independent yes if they are \[key value\]/);
+      expect(await judged(text)).toMatch(
+        /^false\n[^]*--independent yes if the pairs are \[key value\]/,
+      );
       expect(await judged(text, { independent: 'no' })).toMatch(/^false(?![^]*--independent)/);
       expect(await judged(text, { independent: 'yes' })).toMatch(/^true/);
       const wrong = told(...writes, [read, '[1, 6]']);
       expect(await judged(wrong, { independent: 'yes' })).toMatch(/^false\n.*returned 6/);
     });
 
-    test('are a key with its value where one had none', async () => {
+    test('treats them as key-value tuples if one has no value', async () => {
       const text = (seen: string): string => told([read, '[1, null]'], ...writes, [read, seen]);
       expect(await judged(text('[1, 5]'))).toMatch(/^true\n[^]*independent: yes/);
       expect(await judged(text('[1, 6]'))).toMatch(/^false\n.*returned 6/);
     });
   });
 
-  test('are a key with its value where reads ask for the key, in JSON lines too', async () => {
+  test('treats them as key-value tuples if reads specify the key, including in JSON Lines', async () => {
     const lines = (read: number): string =>
       rows(
         [
@@ -314,25 +320,25 @@ describe('values of two parts', () => {
   });
 });
 
-describe('a cas that asks for nil', () => {
+describe('a cas that expects nil', () => {
   const told = (...all: readonly (readonly [number, string, string, string])[]): string =>
     all
       .map(([p, type, f, value]) => `{:process ${p}, :type :${type}, :f :${f}, :value ${value}}`)
       .join('\n');
 
-  test('replaces nil, and asks for no version', async () => {
+  test('replaces nil and does not expect a version', async () => {
     const both = ([0, 1] as const).flatMap((p) =>
       (['invoke', 'ok'] as const).map((type) => [p, type, 'cas', `[nil ${p + 1}]`] as const),
     );
     expect(await judged(told(...both))).toMatch(/^false\n.*both replaced the value nil/);
   });
 
-  test('says no more than a read of nil, if nothing else was done', async () => {
+  test('is equivalent to a read of nil if there are no other operations', async () => {
     const first = [
       [0, 'invoke', 'cas', '[nil 3]'],
       [0, 'ok', 'cas', '[nil 3]'],
     ] as const;
-    expect(await judged(told(...first))).toMatch(/^unknown\n.*saw more than nil/);
+    expect(await judged(told(...first))).toMatch(/^unknown\n.*observed anything but nil/);
     expect(await judged(told(...first), { request: { nilRead: 'unset' } })).toMatch(/^true/);
     const more = [
       [1, 'invoke', 'read', 'nil'],
@@ -341,13 +347,13 @@ describe('a cas that asks for nil', () => {
     expect(await judged(told(...first, ...more))).toMatch(/^true/);
   });
 
-  test('cannot have replaced something else', async () => {
+  test('cannot replace a non-nil value', async () => {
     const text = told([0, 'invoke', 'cas', '[nil 3]'], [0, 'ok', 'cas', '[1 3]']);
-    expect(await judged(text)).toMatch(/^refused: .* what is written is the same in both/);
+    expect(await judged(text)).toMatch(/^rejected: .* the written value must be the same in both/);
   });
 });
 
-/** `Zoë` is written, then `x` if `twice`; then it is read in its other Unicode form. */
+/** Writes `Zoë`, then `x` if `twice` is set, and then reads `Zoë` in a different Unicode normalization form. */
 const zoe = (twice: boolean): readonly (readonly [string, string])[] => [
   ['write', 'Zoë'.normalize('NFC')],
   ...(twice ? [['write', 'x'] as const] : []),
@@ -384,9 +390,11 @@ const FORMS: Readonly<Record<string, (twice: boolean) => string>> = {
 };
 
 test.each(Object.entries(FORMS))(
-  'two Unicode forms of a text are one value: %s',
+  'treats two Unicode normalization forms as the same value: %s',
   async (_, form) => {
-    expect(await judged(form(false))).toMatch(/^true[^]*another Unicode form/);
-    expect(await judged(form(true))).toMatch(/^false[^]*had ended[^]*another Unicode form/);
+    expect(await judged(form(false))).toMatch(/^true[^]*different Unicode normalization form/);
+    expect(await judged(form(true))).toMatch(
+      /^false[^]*completed[^]*different Unicode normalization form/,
+    );
   },
 );

@@ -1,6 +1,6 @@
 /**
- * One run, written with habits that are drawn by chance: the reader of columns takes it, and says what the ordinary
- * reader says and what is known of the run.
+ * Writes one run in randomly chosen formatting conventions. The columnar reader must accept it and agree with both the
+ * general reader and the known verdict.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -27,7 +27,10 @@ interface Step {
   readonly error?: string;
 }
 
-/** Writes take effect as they end, those that time out too; at last a refused one is read, unless the run is sound. */
+/**
+ * Generates a run in which writes take effect on completion, even if they time out. Unless `sound` is set, the final
+ * read returns the value of a failed write.
+ */
 function run(r: Random, sound: boolean): Step[] {
   const steps: Step[] = [];
   const held = new Map<number, number | null>();
@@ -58,7 +61,7 @@ function run(r: Random, sound: boolean): Step[] {
 const LONG = 1_766_000_000_000_000_000n;
 type Spelled = Readonly<Record<Exclude<keyof Step, 'isRead'> | 'f' | 'more', string>>;
 
-/** Every field as JSON has it. */
+/** Returns a formatter with random conventions that encodes every field as JSON. */
 function habits(r: Random): (step: Step) => Spelled {
   const plain = (x: number): string => String(x);
   const long = (x: number): string => String(LONG + BigInt(x));
@@ -151,7 +154,7 @@ function gist({ verdict, notes }: Checked): unknown {
   return { valid, operations, keys, wrong, notes: notes.toSorted() };
 }
 
-/** The text, cut at places of chance behind what tells its format. */
+/** Splits the text at random offsets after the prefix that identifies its format. */
 function* blocks(r: Random, text: string): Iterable<Buffer> {
   for (let at = 0, size = 4096; at < text.length; at += size, size = 1 + r.below(300))
     yield Buffer.from(text.slice(at, at + size));
@@ -177,7 +180,7 @@ test.each(Object.entries(FORMATS))('%s', async (name, format) => {
 });
 
 test.each(Object.entries(FORMATS))(
-  '%s with a wrong character ends as the ordinary reader ends',
+  'gives the same result as the general reader for %s with a corrupt character',
   async (name, format) => {
     const job: CheckJob = { path: join(dir, 'damaged'), request: {}, timedOut: 'unknown' };
     const ending = (check: typeof checkEvents): Promise<unknown> =>
@@ -202,7 +205,7 @@ test.each(Object.entries(FORMATS))(
   },
 );
 
-describe('the first row of a table without names is an operation', () => {
+describe('treats the first row of a headerless table as an operation', () => {
   test.each([
     ['with decimal commas', 'a;write;7;1,5;2\nb;read;7;3;4', 'process=1,f=2,value=3,start=4,end=5'],
     ['without clients', 'write,7,1,2\nread,7,3,4', 'f=1,value=2,start=3,end=4'],
@@ -211,21 +214,21 @@ describe('the first row of a table without names is an operation', () => {
     expect(await judged(text, { map })).toMatch(/^true/);
   });
 
-  test('or it is said that it is none', async () => {
+  test('reports a first row that is not an operation', async () => {
     const said = await judged('was,wert,von,bis\nwrite,7,1,2\nread,7,3,4', {
       map: 'f=1,value=2,start=3,end=4',
     });
-    expect(said).toMatch(/^true\n.*line 1 is taken as the names/);
+    expect(said).toMatch(/^true\n.*line 1 was read as the header/);
   });
 });
 
-test('a result that says how a get went is not what it found', async () => {
+test('does not mistake the status of a get for its value', async () => {
   const text = 'client,op,value,result,start,end\n0,get,,ok,1,2\n0,put,1,ok,3,4\n0,get,1,ok,5,6';
   for (const request of [{}, { verify: true }])
     expect(await judged(text, { request })).toMatch(/^true/);
 });
 
-test('a set that is answered with another value is no pass', async () => {
+test('does not pass a set operation that returns a different value', async () => {
   const told = events(2).map(([process, type, f, value], i) => ({
     process,
     type,
@@ -235,7 +238,7 @@ test('a set that is answered with another value is no pass', async () => {
   expect(await judged(rows(told))).toMatch(/^unknown/);
 });
 
-test('keys of another name count in EDN', async () => {
+test('recognizes alternative key field names in EDN', async () => {
   const told = events(2).map(
     ([process, type, f, value]) =>
       `{:process ${process} :type :${type} :f :${f} :k ${process} :value ${value ?? 'nil'}}`,
@@ -243,9 +246,9 @@ test('keys of another name count in EDN', async () => {
   expect(await judged(told.join('\n'))).toMatch(/^false\n.*returned 2/);
 });
 
-test('a row that sums up the times is left out', async () => {
+test('skips a summary row of times', async () => {
   const said = await judged('client,op,value,start,end\n0,write,1,1,2\n0,read,1,3,4\nTotal,,,4,6');
-  expect(said).toMatch(/^true[^]*line 4 holds no operation/);
+  expect(said).toMatch(/^true[^]*line 4 contains no operation/);
 });
 
 describe('--init', () => {
@@ -262,20 +265,20 @@ describe('--init', () => {
     );
 
   test.each(['x=1,y=2', '{:x 1 :y 2}', "{'x': 1, 'y': 2}", '{x:1,y:2}'])(
-    '%s is by key',
+    'parses %s as per-key values',
     async (initial) => {
       expect(await judged(reads(1, 2), { request: { initial } })).toMatch(
-        /^true[^]*taken as \{"x":1,"y":2\}/,
+        /^true[^]*parsed as \{"x":1,"y":2\}/,
       );
       expect(await judged(reads(2, 1), { request: { initial } })).toMatch(/^false/);
     },
   );
 
-  test('is a text where the history has that text', async () => {
+  test('keeps the argument as a string if the history contains that string', async () => {
     expect(await judged(reads('x=1', 'x=1'), { request: { initial: 'x=1' } })).toMatch(/^true/);
   });
 
-  test('0 is what is read as "0"', async () => {
+  test('matches 0 with a read of "0"', async () => {
     const txn = (type: string, seen: unknown): object => ({
       process: 0,
       type,
@@ -295,7 +298,7 @@ describe('--init', () => {
 test.each([
   ['write', 'read'],
   ['put', 'get'],
-])('after %s, %s may answer in a field `result`', async (write, read) => {
+])('after %s, reads the response of %s from a `result` field', async (write, read) => {
   const text = (result: string): string =>
     rows([
       ...['a', 'b'].flatMap((value) =>

@@ -1,11 +1,11 @@
-/** Histories as Jepsen and Elle have them: every file of a run, transactions, and values of their own forms. */
+/** Tests Jepsen and Elle histories: every file of a run, transactions, and workload-specific values. */
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { locate } from '../../history/store.ts';
 import { dir, judged } from './brought.case.ts';
 
-describe('transactions as Elle’s users write them', () => {
+describe('transactions in the formats of Elle users', () => {
   const skew = [
     [
       ['[:r :x nil] [:append :y 1]', '[:r :x []] [:append :y 1]'],
@@ -16,7 +16,7 @@ describe('transactions as Elle’s users write them', () => {
   const event = (type: string, value: string, more = ''): string =>
     `{:type :${type}, ${more}:value [${value}]}`;
 
-  test('without :f and without :process: whose an end is shows by what it says', async () => {
+  test('pairs completions by content when :f and :process are missing', async () => {
     const invoked = skew.map(([asked = '']) => event('invoke', asked));
     const ended = skew.map(([, said = '']) => event('ok', said));
     expect(await judged([...invoked, ...ended].join('\n'), serializable)).toMatch(
@@ -24,7 +24,7 @@ describe('transactions as Elle’s users write them', () => {
     );
   });
 
-  test('completions alone', async () => {
+  test('accepts completions without invocations', async () => {
     const said = await judged(
       `[${skew.map(([, end = '']) => event('ok', end)).join(' ')}]`,
       serializable,
@@ -33,7 +33,7 @@ describe('transactions as Elle’s users write them', () => {
     expect(said).toContain('2 transactions without invocations');
   });
 
-  test('in a piece of a program', async () => {
+  test('finds a history inside a code snippet', async () => {
     const events = skew.map(([asked = '', end = ''], i) => [
       event('invoke', asked, `:process ${i}, `),
       event('ok', end, `:process ${i}, `),
@@ -46,7 +46,7 @@ describe('transactions as Elle’s users write them', () => {
     expect(await judged(text, serializable)).toMatch(/^false\nG2-item/);
   });
 
-  test('in a map of more', async () => {
+  test('finds a history inside a larger map', async () => {
     const events = skew.flatMap(([asked = '', end = ''], i) => [
       event('invoke', asked, `:process ${i}, `),
       event('ok', end, `:process ${i}, `),
@@ -55,7 +55,7 @@ describe('transactions as Elle’s users write them', () => {
     expect(await judged(text, serializable)).toMatch(/^false\nG2-item/);
   });
 
-  test('registers that begin with a value, read and written by their whole names', async () => {
+  test('accepts registers with an initial value and unabbreviated read and write names', async () => {
     const text = ['invoke', 'ok']
       .map((type) =>
         event(type, `[:read :x ${type === 'ok' ? 0 : 'nil'}]`, ':process 0, :f :txn, '),
@@ -69,7 +69,7 @@ describe('transactions as Elle’s users write them', () => {
   });
 
   test.each([{ request: { initial: 0 } }, { initials: { x: 0 } }])(
-    'the value with which a register begins is its oldest: %j',
+    'treats the initial value of a register as its oldest version: %j',
     async (told) => {
       const text = ['[:w :x 1]', '[:r :x 1] [:w :y 1]', '[:r :y 1] [:r :x 0]']
         .map((said) => event('ok', said))
@@ -79,7 +79,7 @@ describe('transactions as Elle’s users write them', () => {
     },
   );
 
-  test('registers that are written the same value twice, as one object', async () => {
+  test('checks registers with duplicate writes as a single object', async () => {
     const told = (seen: number): string =>
       [`[:r :x ${seen}] [:w :y 2]`, '[:w :x 2]', '[:w :x 2] [:r :y 2]']
         .flatMap((said) => ['invoke', 'ok'].map((type) => event(type, said, ':process 0, ')))
@@ -91,7 +91,7 @@ describe('transactions as Elle’s users write them', () => {
   });
 });
 
-describe('one run has one verdict in every file that Jepsen writes', () => {
+describe('gives the same verdict for every file that Jepsen writes for a run', () => {
   type Event = readonly [process: string, type: string, f: string, value: string, error?: string];
   const setup = '2026-03-03 10:00:00,000{GMT}\tINFO\t[main] jepsen.core: Running test\n'.repeat(
     100,
@@ -129,7 +129,7 @@ describe('one run has one verdict in every file that Jepsen writes', () => {
   test.each(Object.entries(files))('%s', async (name, text) => {
     const said = await judged(text, {}, name);
     expect(said).toMatch(/^false\n.*returned 8, but write 8 by process 0 failed/);
-    expect(said).toContain('1 failure says that it timed out: taken as failed');
+    expect(said).toContain('1 failure reports a timeout: treated as failed');
     expect(await judged(text, { timedOut: 'unknown' }, name)).toMatch(/^true/);
   });
 
@@ -141,18 +141,18 @@ describe('one run has one verdict in every file that Jepsen writes', () => {
       ['1', 'ok', 'read', seen],
     ]),
   ]);
-  test.each(Object.entries(silent))('a read of nil says nothing: %s', async (name, text) => {
+  test.each(Object.entries(silent))('ignores a read of nil: %s', async (name, text) => {
     const said = await judged(text, {}, name);
     expect(said).toMatch(/^true/);
-    expect(said).toContain('nil-read: any (1 read of nil says nothing)');
+    expect(said).toContain('nil-read: any (1 read of nil is ignored)');
   });
 
-  test('a folder, its links, and a file that stands for the test', async () => {
+  test('accepts a run directory, its symbolic links and its test file', async () => {
     const run = join(dir, 'store', 'register', '20260303T100000.000Z');
     mkdirSync(run, { recursive: true });
     writeFileSync(join(run, 'test.jepsen'), Buffer.from([0, 1]));
     const find = async (path: string): Promise<string> => (await locate(path, dir)).history;
-    await expect(find(join(run, 'test.jepsen'))).rejects.toThrow(/only Jepsen reads/);
+    await expect(find(join(run, 'test.jepsen'))).rejects.toThrow(/only Jepsen can read/);
     writeFileSync(join(run, 'history.edn'), files['history.edn'] ?? '');
     symlinkSync(run, join(dir, 'store', 'latest'));
     for (const path of [
@@ -165,13 +165,13 @@ describe('one run has one verdict in every file that Jepsen writes', () => {
   });
 });
 
-describe('values of their own forms', () => {
+describe('workload-specific values', () => {
   const lines = (...events: readonly (readonly [number, string, string, string])[]): string =>
     events
       .map(([p, type, f, v]) => `{:process ${p}, :type :${type}, :f :${f}, :value ${v}}`)
       .join('\n');
 
-  test('a cas as [key old new]', async () => {
+  test('accepts a cas written as [key old new]', async () => {
     const text = lines(
       [0, 'invoke', 'write', '[1 1]'],
       [0, 'ok', 'write', '[1 1]'],
@@ -184,7 +184,7 @@ describe('values of their own forms', () => {
     expect(await judged(text.replace(/1\]\}$/, '2]}'))).toMatch(/^true/);
   });
 
-  test('dequeues that a drain did', async () => {
+  test('accepts dequeues performed by a drain', async () => {
     const text = lines(
       [0, 'invoke', 'enqueue', '1'],
       [0, 'ok', 'enqueue', '1'],
@@ -206,7 +206,7 @@ describe('values of their own forms', () => {
     ).toMatch(/^false/);
   });
 
-  test('ids of 64 bits are apart', async () => {
+  test('distinguishes 64-bit IDs', async () => {
     const text = (last: number): string =>
       JSON.stringify(
         [0, 1].flatMap((i) => [
@@ -219,7 +219,7 @@ describe('values of their own forms', () => {
   });
 });
 
-test('reads of accounts without a transfer show nothing, and are no registers', async () => {
+test('does not treat account reads without transfers as registers or as evidence', async () => {
   const reads = [
     '{:process 0, :type :invoke, :f :read, :value nil, :time 1, :index 0}',
     '{:process 0, :type :ok, :f :read, :value {0 10, 1 10, 2 10}, :time 2, :index 1}',

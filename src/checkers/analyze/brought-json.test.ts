@@ -1,8 +1,8 @@
-/** JSON of loggers, tracers, databases and harnesses in other languages. */
+/** Tests JSON produced by loggers, tracers, databases and harnesses in other languages. */
 import { describe, expect, test } from 'vitest';
 import { events, judged, judgesBoth, operations, rows } from './brought.case.ts';
 
-describe('times', () => {
+describe('timestamps', () => {
   const durations = (told: string) => (read: number) =>
     rows(
       operations(read).map(({ start, end: _, ...rest }) => ({
@@ -20,8 +20,8 @@ describe('times', () => {
       })),
     );
   judgesBoth({
-    'durations of Go': durations('1.5ms'),
-    'and longer ones': durations('0h0m0.9s'),
+    'Go durations': durations('1.5ms'),
+    'longer Go durations': durations('0h0m0.9s'),
     't0 and t1': named('t0', 't1'),
     'sent and received': named('sent', 'received'),
     'an invocation and its response': named('invocationTime', 'responseTime'),
@@ -29,7 +29,7 @@ describe('times', () => {
       rows(
         operations(read).map((one) => ({ ...one, start: [one.start, 5], end: [one.start, 900] })),
       ),
-    'seconds and nanoseconds of Java': (read) =>
+    'Java seconds and nanoseconds': (read) =>
       rows(
         operations(read).map((one) => ({
           ...one,
@@ -37,7 +37,7 @@ describe('times', () => {
           end: { epochSecond: one.start, nano: 900 },
         })),
       ),
-    'in an object for each end': (read) =>
+    'separate start and end objects': (read) =>
       rows(
         operations(read).map(({ start, end, ...rest }) => ({
           ...rest,
@@ -48,9 +48,9 @@ describe('times', () => {
   });
 });
 
-describe('objects in an event', () => {
+describe('nested objects in an event', () => {
   judgesBoth({
-    'fields that a logger puts aside': (read) =>
+    'fields that a logger nests': (read) =>
       rows(
         events(read).map(([client, message, op, value], i) => ({
           timestamp: `2026-03-14T09:00:0${i}Z`,
@@ -58,7 +58,7 @@ describe('objects in an event', () => {
           fields: { message, client, op, value },
         })),
       ),
-    'types of MongoDB': (read) =>
+    'MongoDB extended JSON types': (read) =>
       rows(
         operations(read).map(({ value, start, ...rest }) => ({
           ...rest,
@@ -93,7 +93,7 @@ describe('objects in an event', () => {
   test.each([
     ['JSON', '{"a":1,"b":[2]}', '{"b":[2],"a":1}'],
     ['EDN', '{:a 1, :b [2]}', '{:b [2], :a 1}'],
-  ])('a value of several fields is the same in any order: %s', async (form, one, other) => {
+  ])('compares object values regardless of field order: %s', async (form, one, other) => {
     const event = (type: string, f: string, value: string): string =>
       form === 'JSON'
         ? `{"process":0,"type":"${type}","f":"${f}","value":${value}}`
@@ -111,7 +111,7 @@ describe('objects in an event', () => {
   });
 });
 
-describe('operations by names of their languages', () => {
+describe('language-specific operation names', () => {
   const calls = (all: readonly (readonly [string, number | null, unknown])[]): string =>
     rows(
       all.map(([method, arg, result], i) => ({
@@ -162,7 +162,7 @@ describe('operations by names of their languages', () => {
       2,
     ],
     [
-      'what Python enumerates',
+      'Python enum members',
       (seen) =>
         calls([
           ['OpType.WRITE', 1, null],
@@ -176,7 +176,7 @@ describe('operations by names of their languages', () => {
     expect(await judged(told(wrong))).toMatch(/^false/);
   });
 
-  test('a cas that says in a field of its own that nothing was swapped', async () => {
+  test('recognizes a failed cas that is reported in a separate field', async () => {
     const cas = (swapped: boolean): string =>
       rows([
         { client: 0, op: 'write', value: 1, start: 1, end: 2 },
@@ -187,7 +187,7 @@ describe('operations by names of their languages', () => {
     expect(await judged(cas(true))).toMatch(/^false/);
   });
 
-  test('two locks are no single one', async () => {
+  test('keeps two locks separate', async () => {
     const locks = (other: string): string =>
       rows([
         { client: 'a', op: 'lock', lock: 'x', start: 1, end: 2 },
@@ -201,6 +201,6 @@ describe('operations by names of their languages', () => {
 test.each([
   '{"valid?":false,"linear":{"valid?":false,"op":{"process":1,"type":"ok","f":"read","value":3}}}',
   '{"valid":true,"anomalies":[],"evidence":[{"process":0,"type":"invoke","f":"read"}]}',
-])('a verdict is no history: %s', async (text) => {
-  expect(await judged(text)).toMatch(/^refused: .*what a checker found.*history\.edn/);
+])('rejects a verdict document: %s', async (text) => {
+  expect(await judged(text)).toMatch(/^rejected: .*the output of a checker.*history\.edn/);
 });

@@ -1,18 +1,18 @@
-/** Operations in several lists: of one run, or of several. */
+/** Tests files with several lists of operations, from one run or from several. */
 import { describe, expect, test } from 'vitest';
 import { judged, judgesBoth, operations, rows } from './brought.case.ts';
 
-test('lists of several runs are no single history', async () => {
+test('does not merge lists from several runs into one history', async () => {
   const run = (value: number): object[] => [
     { op: 'write', value, start: 1, end: 2 },
     { op: 'read', value, start: 3, end: 4 },
   ];
-  expect(await judged(JSON.stringify({ monday: run(1), tuesday: run(2) }))).toMatch(/^refused/);
+  expect(await judged(JSON.stringify({ monday: run(1), tuesday: run(2) }))).toMatch(/^rejected/);
   const runs = [1, 2].map((value) => ({ name: `run ${value}`, operations: run(value) }));
-  expect(await judged(JSON.stringify({ runs }))).toMatch(/^refused/);
+  expect(await judged(JSON.stringify({ runs }))).toMatch(/^rejected/);
 });
 
-describe('several lists', () => {
+describe('multiple lists', () => {
   const named = (client: number, op: string, value: number, start: number): object => ({
     ...{ client, op, value, start, end: start + 1 },
   });
@@ -26,22 +26,22 @@ describe('several lists', () => {
     ['in a list', JSON.stringify([first, again])],
     ['in objects', JSON.stringify(around(first, again))],
     ['on lines', rows(around(first, again))],
-    ['by their names', rows(around(first, later).map((one, run) => ({ run, ...one })))],
+    ['inferred from their names', rows(around(first, later).map((one, run) => ({ run, ...one })))],
     ['between other lines', `INFO\n${rows([{ runs: around(first, again) }, ...later])}`],
-  ])('of several runs are refused: %s', async (_, text) => {
-    expect(await judged(text)).toMatch(/^refused: .*save the operations of one run/);
+  ])('rejects lists from several runs: %s', async (_, text) => {
+    expect(await judged(text)).toMatch(/^rejected: .*save the operations of one run/);
   });
 
   judgesBoth({
-    'of one run, one after the other': (read) => {
+    'that are consecutive parts of one run': (read) => {
       const [one, ...others] = operations(read);
       return rows(around([one as object], others));
     },
-    'of each client': (read) => {
+    'per client': (read) => {
       const [one, two, three] = operations(read);
       return JSON.stringify([[three], [one, two]]);
     },
-    'of each client, in objects that name it': (read) =>
+    'per client, in objects that name the client': (read) =>
       rows(
         [1, 0].map((client) => ({
           client,
@@ -50,11 +50,11 @@ describe('several lists', () => {
             .map(({ client: _, ...rest }) => rest),
         })),
       ),
-    'of each kind': (read) => {
+    'per operation type': (read) => {
       const [one, two, three] = operations(read);
       return JSON.stringify({ reads: [three], writes: [one, two] });
     },
-    'of each kind, between other lines': (read) => {
+    'per operation type, between other lines': (read) => {
       const [one, two, three] = operations(read);
       return `INFO starting\n${JSON.stringify({ writes: [one, two], reads: [three] })}\nINFO done`;
     },

@@ -1,4 +1,4 @@
-/** Events in the middle of other text: logs, mails, issues, pages. */
+/** Tests events embedded in other text, such as logs, emails, issues and web pages. */
 import { describe, expect, test } from 'vitest';
 import { type Told, events, judged, judgesBoth, operations } from './brought.case.ts';
 
@@ -13,21 +13,21 @@ const lines = (read: number, line: (event: Told, i: number) => string): string =
 
 describe('JSON', () => {
   judgesBoth({
-    'behind dates and between other lines': (read) =>
+    'after dates and between other lines': (read) =>
       `2026-03-14 09:00:00 INFO starting {n1}\n${lines(read, (e, i) => `2026-03-14 09:00:0${i} INFO history: ${json(e)}\n2026-03-14 09:00:0${i} DEBUG heartbeat {"term":3}`)}`,
-    'behind the names of containers': (read) => lines(read, (e) => `client-1  | ${json(e)}`),
-    'quoted in a mail': (read) => `Hello,\n\n${lines(read, (e) => `> ${json(e)}`)}\n\nRegards`,
-    'with the numbers of grep': (read) => lines(read, (e, i) => `${i + 1}:${json(e)}`),
+    'after container names': (read) => lines(read, (e) => `client-1  | ${json(e)}`),
+    'quoted in an email': (read) => `Hello,\n\n${lines(read, (e) => `> ${json(e)}`)}\n\nRegards`,
+    'with grep line numbers': (read) => lines(read, (e, i) => `${i + 1}:${json(e)}`),
     'in an issue, over several lines': (read) =>
       `A stale read {see below:\n\n\`\`\`json\n${JSON.stringify(operations(read), null, 2)}\n\`\`\`\n\nWhat now?`,
-    'below one that was cut off': (read) =>
+    'after a truncated event': (read) =>
       `INFO {"process":0,"type":"inv\n${lines(read, (e) => `INFO ${json(e)}`)}`,
-    'as the text in a log of Docker': (read) =>
+    'as messages in a Docker log': (read) =>
       lines(read, (e) => JSON.stringify({ log: `${json(e)}\n`, stream: 'stdout', time: '2026' })),
   });
 });
 
-describe('pairs of names and values', () => {
+describe('name-value pairs', () => {
   judgesBoth({
     events: (read) =>
       lines(
@@ -35,7 +35,7 @@ describe('pairs of names and values', () => {
         ([client, type, f, value], i) =>
           `time=2026-03-14T09:00:0${i}Z level=INFO msg=${type} client=${client} op=${f} value=${value ?? '""'}`,
       ),
-    'behind a bracket that stays open': (read) =>
+    'after an unclosed bracket': (read) =>
       `INFO config {\n${lines(read, ([client, type, f, value]) => `INFO client=${client} event=${type} op=${f} value=${value ?? ''}`)}`,
     'operations between other lines': (read) =>
       operations(read)
@@ -47,27 +47,27 @@ describe('pairs of names and values', () => {
   });
 });
 
-describe('what Jepsen writes', () => {
+describe('Jepsen output', () => {
   judgesBoth({
     'history.txt in a mail': (read) => `Look:\n\n${lines(read, (e) => `>> ${told(e)}`)}`,
     'history.txt with numbers and a mark': (read) =>
       lines(read, (e, i) => `  ${i + 1}  ${told(e)}${i === 5 ? '      <-----' : ''}`),
-    'behind objects that were cut off': (read) =>
+    'after truncated objects': (read) =>
       `INFO db - {"cluster": {"name": "a"\nINFO db - config {\n${lines(read, (e) => `INFO util - ${told(e)}`)}`,
-    'in a page': (read) => `<html><body><pre>${lines(read, edn)}</pre></body></html>`,
-    'in calls of Knossos': (read) =>
+    'in a web page': (read) => `<html><body><pre>${lines(read, edn)}</pre></body></html>`,
+    'in Knossos function calls': (read) =>
       `(def h [${lines(read, ([p, type, f, value]) => `(${type}-op ${p} :${f} ${value ?? 'nil'})`)}])`,
   });
 });
 
-test('Jepsen’s log of an object as value', async () => {
+test('reads a Jepsen log whose values are objects', async () => {
   const map = ([process, type, f, value]: Told): string =>
     `INFO util - ${process}\t:${type}\t:${f}\t${value === null ? 'nil' : `{"a" ${value}}`}`;
   expect(await judged(lines(1, map))).toMatch(/^false\n.*returned \[\["a" 1\]\]/);
   expect(await judged(lines(2, map))).toMatch(/^true/);
 });
 
-test('a text without any event is refused', async () => {
+test('rejects text that contains no events', async () => {
   const said = await judged('2026-03-14 09:00:00 INFO a leader was elected {"term":3}\n');
-  expect(said).toContain('refused: history, line 1: no event is in this text');
+  expect(said).toContain('rejected: history, line 1: no events were found');
 });

@@ -1,4 +1,4 @@
-/** Keys, answers and operations that others tell in ways of their own. */
+/** Tests the conventions that other tools use for keys, responses and operations. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -7,7 +7,7 @@ import { writtenHistory } from '../../history/formats/write-history.ts';
 import { parseHistory } from '../../history/read.ts';
 import { dir, events, judged, judgesBoth, operations, rows } from './brought.case.ts';
 
-/** An operation in EDN: what was asked, and what was said. */
+/** Returns an EDN invocation and its completion. */
 function op(process: number, f: string, asked: unknown, said = asked): string {
   return [asked, said]
     .map((value, i) => {
@@ -17,7 +17,10 @@ function op(process: number, f: string, asked: unknown, said = asked): string {
     .join('');
 }
 
-/** Key a gets 1, then 2; key b gets 3 and is read; then a is read. As one register it is invalid either way. */
+/**
+ * Writes 1 and then 2 to key a, writes and reads 3 on key b, and then reads a. The history is always invalid as a
+ * single register.
+ */
 function onTwoKeys(
   written: (key: string, value: number) => string,
   asked: (key: string) => string,
@@ -35,14 +38,14 @@ const pair = (key: string, value: number): string => `["${key}" ${value}]`;
 const bare = (key: string): string => `"${key}"`;
 const alone = (_: string, value: number): string => String(value);
 
-describe('keys in the values', () => {
+describe('keys embedded in values', () => {
   const forms = {
-    'reads ask with the key alone': onTwoKeys(pair, bare),
+    'reads are invoked with only the key': onTwoKeys(pair, bare),
     'with the key in a list': onTwoKeys(pair, (key) => `["${key}"]`),
-    'and are answered with the value alone': onTwoKeys(pair, bare, alone),
+    'reads return only the value': onTwoKeys(pair, bare, alone),
     'the first operation is such a read': (read: number) =>
       op(2, 'read', '"a"', 'nil') + onTwoKeys(pair, bare, alone)(read),
-    'key and value by their names': onTwoKeys(
+    'named key and value fields': onTwoKeys(
       (key, value) => `{:key "${key}" :value ${value}}`,
       (key) => `{:key "${key}"}`,
     ),
@@ -58,7 +61,7 @@ describe('keys in the values', () => {
       ),
   });
 
-  test.each(Object.entries(forms))('%s: convert keeps the verdict', async (_, form) => {
+  test.each(Object.entries(forms))('%s: convert preserves the verdict', async (_, form) => {
     for (const read of [1, 2]) {
       const { history } = asMeant(parseHistory(form(read), 'history.edn'));
       const converted = [...writtenHistory(history, 'edn')].join('');
@@ -66,31 +69,31 @@ describe('keys in the values', () => {
     }
   });
 
-  test('a cas with key, old and new value by their names', async () => {
+  test('accepts a cas with named key, old and new fields', async () => {
     const before = op(0, 'write', '{:key 7 :value 1}') + op(0, 'cas', '{:key 7 :from 1 :to 2}');
     const read = (value: number): string => op(1, 'read', '{:key 7}', `{:key 7 :value ${value}}`);
     expect(await judged(before + read(2))).toMatch(/^true/);
     expect(await judged(before + read(1))).toMatch(/^false/);
   });
 
-  test('where reads ask with nothing a map is one value, and --independent no says so of all', async () => {
+  test('treats a map as one value if reads have no argument or --independent no is given', async () => {
     const [a, b] = ['{:key "a" :value 1}', '{:key "b" :value 2}'];
     const written = op(0, 'write', a) + op(0, 'write', b);
     expect(await judged(written + op(1, 'read', 'nil', a))).toMatch(/^false/);
     expect(await judged(onTwoKeys(pair, bare)(2), { independent: 'no' })).toMatch(/^false/);
   });
 
-  test('maps of several keys are transactions', async () => {
+  test('treats multi-key maps as transactions', async () => {
     const written = op(0, 'write', '{:x 1 :y 1}') + op(0, 'write', '{:x 2 :y 2}');
     const read = (y: number): string => op(1, 'read', '{:x nil :y nil}', `{:x 2 :y ${y}}`);
-    expect(await judged(written + read(2))).toMatch(/^true\n.*taken as a transaction/);
+    expect(await judged(written + read(2))).toMatch(/^true\n.*treated as a transaction/);
     expect(await judged(written + read(1))).toMatch(/^false/);
   });
 
   test.each([
     ['txn', 'txn', 'w', 'r'],
     ['write', 'read', 'write', 'read'],
-  ])('transactions behind different keys share nothing: %s', async (writes, reads, w, r) => {
+  ])('treats transactions under different keys as independent: %s', async (writes, reads, w, r) => {
     const history = (read: number): string =>
       op(0, writes, `[1 [[:${w} :x 1]]]`) +
       op(0, writes, `[2 [[:${w} :x 2]]]`) +
@@ -102,38 +105,38 @@ describe('keys in the values', () => {
   });
 });
 
-describe('reads that found nothing', () => {
+describe('reads of an absent key', () => {
   const table = (...all: readonly string[]): string =>
     ['client,op,value,start,end', ...all.map((row, i) => `0,${row},${2 * i},${2 * i + 1}`)].join(
       '\n',
     );
 
   test.each(['(nil)', '<nil>', 'undefined', 'NOT_FOUND', 'ErrNoKey', 'N/A', '-'])(
-    '%s is nil',
+    'treats %s as nil',
     async (word) => {
       expect(await judged(table(`read,${word}`, 'write,1', 'read,1'))).toMatch(
-        /^true\n[^]*is taken as nil, since nobody wrote it/,
+        /^true\n[^]*is treated as nil, because it was never written/,
       );
       expect(await judged(table('write,1', `read,${word}`))).toMatch(/^false\n.*returned nil/);
     },
   );
 
-  test('in a history of Jepsen it says more than nil does', async () => {
+  test('distinguishes an explicit not-found result from nil in a Jepsen history', async () => {
     const written = op(0, 'write', 1);
     expect(await judged(written + op(1, 'read', 'nil', ':not-found'))).toMatch(/^false/);
   });
 
-  test('not if somebody wrote it, or keys begin with it', async () => {
+  test('keeps the marker as a value if it was written or is the initial value', async () => {
     const wrong = table('write,missing', 'read,missing', 'write,1', 'read,missing');
     expect(await judged(wrong)).toMatch(/^false\n.*returned "missing"/);
-    // With a remark it is a history for the general reader.
+    // A comment forces the general reader.
     const asked = { request: { initial: 'missing' } };
     const found = op(0, 'read', 'nil', ':missing') + op(0, 'write', 1) + op(0, 'read', 'nil', 1);
     for (const text of [found, `${found}{:process 0 :type :info :f :done}`])
-      expect(await judged(text, asked)).toMatch(/^true(?![^]*taken as nil)/);
+      expect(await judged(text, asked)).toMatch(/^true(?![^]*treated as nil)/);
   });
 
-  test('a checker of the user gets the word', async () => {
+  test('passes the marker unchanged to a custom checker', async () => {
     const path = join(dir, 'sees-word.mjs');
     const check = "(h) => h.events[1].value === 'missing' ? { valid: true } : undefined";
     writeFileSync(path, `export default { name: 'word', check: ${check} };`);
@@ -141,7 +144,7 @@ describe('reads that found nothing', () => {
     expect(await judged(op(0, 'read', 'nil', ':missing'), asked)).toMatch(/^true/);
   });
 
-  test('a field says that nothing was found, and the value is that of Go', async () => {
+  test('accepts a not-found flag together with a Go zero value', async () => {
     const missed = { client: 1, op: 'read', value: 0, found: false };
     const all = operations(2);
     expect(await judged(rows([{ ...missed, start: 0, end: 0.5 }, ...all]))).toMatch(/^true/);
@@ -160,7 +163,7 @@ describe('events', () => {
         .join('\n');
   const vectors = lines((p, type, f, value) => `[${p}\t:${type} :${f} ${value}]`);
   judgesBoth({
-    'as vectors, as old data of Knossos have them': vectors,
+    'as vectors, as in old Knossos data': vectors,
     'all in one vector': (read) => `[${vectors(read).replaceAll('\n', ' ')}]`,
     'typed without colons': lines((...fields) => fields.join(' ')),
     'the same with a key': lines((p, type, f, value) => `${p} ${type} ${f} x ${value}`),
@@ -174,29 +177,29 @@ describe('events', () => {
           ...{ time, timestamp: 1_700_000_000 + time },
         })),
       ),
-    'with a remark between them': (read) =>
+    'with a comment between them': (read) =>
       `${op(0, 'write', 1)}{:process 0 :type :info :f :log :value "hi"}\n${op(0, 'write', 2)}${op(1, 'final-read', 'nil', read)}`,
-    'with ok in the place of what was written': (read) =>
+    'with ok instead of the written value': (read) =>
       op(0, 'write', 1, ':ok') + op(0, 'cas', '[1 2]', true) + op(1, 'read', 'nil', read),
     'with false where a cas found another value': (read) =>
       op(0, 'write', 1) +
       op(0, 'write', 2) +
       op(0, 'cas', '[5 1]', false) +
       op(1, 'read', 'nil', read),
-    'with a cas of nothing, whose old value has a field': (read) =>
+    'with a cas whose old value is in a separate field': (read) =>
       rows([
         { client: 2, op: 'cas', old: null, value: 7, start: 0, end: 0.5 },
         ...operations(read),
       ]),
   });
 
-  test('an end without its invocation is no remark, if others invoke such operations', async () => {
+  test('does not ignore an unmatched completion if other processes invoke that operation', async () => {
     const text = `${op(0, 'store', 1)}{:process 1 :type :info :f :store :value 2}`;
-    expect(await judged(text)).toMatch(/^refused: .*line 3: an "info" for process 1/);
+    expect(await judged(text)).toMatch(/^rejected: .*line 3: an "info" for process 1/);
   });
 
   test.each(['', 'INFO  jepsen.util - '])(
-    '--map names the operations of "%s0 :ok"',
+    'renames the operations of "%s0 :ok" with --map',
     async (head) => {
       const text = lines((p, type, f, v) => `${head}${p}\t:${type}\t:${f[0]}-it\t${v}`);
       expect(await judged(text(1), { map: 'read=r-it,write=w-it' })).toMatch(/^false/);
@@ -208,36 +211,39 @@ describe('events', () => {
     ['W', 'R'],
     ['put', 'get'],
     ['SET', 'Read'],
-  ])('micro-operations may be called %s and %s', async (w, r) => {
+  ])('accepts micro-operations named %s and %s', async (w, r) => {
     const history = (read: number): string =>
       op(0, 'txn', `[[:${w} :x 1]]`) + op(1, 'txn', `[[:${r} :x nil]]`, `[[:${r} :x ${read}]]`);
     expect(await judged(history(1))).toMatch(/^true/);
     expect(await judged(history(2))).toMatch(/^false\ngarbage-read/);
   });
 
-  test('a model of the user gets micro-operations by the names that they have', async () => {
+  test('passes micro-operations to a custom model under their original names', async () => {
     const path = join(dir, 'puts.mjs');
     const step = "(s, op) => (op.value[0][0] === 'put' ? s : undefined)";
     writeFileSync(path, `export default { name: 'puts', init: 0, key: (s) => s, step: ${step} };`);
     expect(await judged(op(0, 'txn', '[[:put :x 1]]'), { model: path })).toMatch(/^true/);
   });
 
-  test.each(['final-read', 'db/read'])('a checker of the user gets %s by that name', async (f) => {
-    const path = join(dir, `sees-${f.length}.mjs`);
-    const check = `(h) => h.events[2].f === '${f}' ? { valid: true } : undefined`;
-    writeFileSync(path, `export default { name: 'name', check: ${check} };`);
-    const asked = { ownCheckers: [path], request: { checkers: [] } };
-    expect(await judged(op(0, 'write', 1) + op(0, f, 'nil', 1), asked)).toMatch(/^true/);
-  });
+  test.each(['final-read', 'db/read'])(
+    'passes %s to a custom checker under its original name',
+    async (f) => {
+      const path = join(dir, `sees-${f.length}.mjs`);
+      const check = `(h) => h.events[2].f === '${f}' ? { valid: true } : undefined`;
+      writeFileSync(path, `export default { name: 'name', check: ${check} };`);
+      const asked = { ownCheckers: [path], request: { checkers: [] } };
+      expect(await judged(op(0, 'write', 1) + op(0, f, 'nil', 1), asked)).toMatch(/^true/);
+    },
+  );
 
-  test('what a check found is no history', async () => {
+  test('rejects checker output as a history', async () => {
     expect(await judged('{:perf {:valid? true},\n :valid? false}')).toMatch(
-      /^refused: .*give the history.edn/,
+      /^rejected: .*pass that test's history.edn/,
     );
   });
 
-  // To learn the shape of each such row took seconds.
-  test('a table with long lists', async () => {
+  // Regression test: learning the layout of each such row used to take seconds.
+  test('reads a table with long lists', async () => {
     const elements = Array.from({ length: 1500 }, (_, i) => i);
     const added = elements.map((i) => `0,add,${i},${2 * i},${2 * i + 1}`);
     const read = elements
@@ -249,12 +255,12 @@ describe('events', () => {
   });
 });
 
-describe('values and events of EDN', () => {
+describe('EDN values and events', () => {
   test.each([
     ['#{1 2 10}', '#{10 2 1}', '#{1 2 11}'],
     ['#{:a "b" nil}', '#{nil "b" :a}', '#{:a "b" 0}'],
     ['{:k #{[1 2] [2 1] 3}}', '{:k #{3 [2 1] [1 2]}}', '{:k #{3 [2 1] [1 3]}}'],
-  ])('the set %s is %s, and not %s', async (written, same, other) => {
+  ])('treats the set %s as equal to %s and different from %s', async (written, same, other) => {
     const read = (value: string): string => op(0, 'write', written) + op(1, 'read', 'nil', value);
     expect(await judged(read(same))).toMatch(/^true/);
     expect(await judged(read(other))).toMatch(/^false/);
@@ -263,17 +269,17 @@ describe('values and events of EDN', () => {
   const plain = (read: number): string =>
     op(0, 'write', 1) + op(0, 'write', 2) + op(1, 'read', 'nil', read);
   judgesBoth({
-    'names of fields as texts': (read) => plain(read).replaceAll(/:(\w+)/g, '"$1"'),
+    'with strings as field names': (read) => plain(read).replaceAll(/:(\w+)/g, '"$1"'),
     'lines that only log or sleep': (read) =>
       `{:type :log :value "go"}\n${plain(read)}{:type :sleep :value 1 :process 0}\n`,
   });
 
-  test('a set for each node is not taken for elements', async () => {
+  test('does not mistake per-node sets for elements', async () => {
     const text = op(0, 'add', 1) + op(1, 'read', 'nil', '{"n1" #{1} "n2" #{1}}');
-    expect(await judged(text)).toMatch(/^refused: the read of event 3 shows a map of sets/);
+    expect(await judged(text)).toMatch(/^rejected: the read at event 3 returned a map of sets/);
   });
 
-  test('who asks for keys and is answered with no map has not read nil', async () => {
+  test('does not treat a non-map response to a multi-key read as nil', async () => {
     const text = op(1, 'read', '{:x nil :y nil}', '7') + op(0, 'write', '{:x 1 :y 2}');
     expect(await judged(text)).toMatch(/^false\n.*returned 7/);
   });

@@ -1,8 +1,8 @@
-/** Histories as programs log them, each with names and habits of its own. */
+/** Tests histories logged by applications, each with its own names and conventions. */
 import { describe, expect, test } from 'vitest';
 import { events, judged, judgesBoth, operations, rows } from './brought.case.ts';
 
-describe('fields by other names', () => {
+describe('alternative field names', () => {
   judgesBoth({
     'a client with more than an id, a request and a response': (read) =>
       rows(
@@ -27,7 +27,7 @@ describe('fields by other names', () => {
           end,
         })),
       ),
-    'a message that says what kind of event it is': (read) =>
+    'a message that names the event type': (read) =>
       rows(
         events(read).map(([client, msg, op, value], i) => ({
           ts: i,
@@ -46,16 +46,16 @@ describe('fields by other names', () => {
   });
 });
 
-describe('words of other tools', () => {
+describe('vocabulary of other tools', () => {
   judgesBoth({
-    'a result that says how it went, beside the value': (read) =>
+    'a status result in addition to the value': (read) =>
       rows(operations(read).map((one) => ({ ...one, result: 'OK' }))),
-    'remarks, and an empty list of errors': (read) =>
+    'comments and an empty list of errors': (read) =>
       rows(operations(read).map((one) => ({ ...one, message: `did ${one.op}`, error: [] }))),
-    'a remark': (read) => rows(operations(read).map((one) => ({ ...one, message: 'as asked' }))),
-    'an address for each kind of operation': (read) =>
+    'a comment': (read) => rows(operations(read).map((one) => ({ ...one, message: 'as asked' }))),
+    'a URL per operation type': (read) =>
       rows(operations(read).map((one) => ({ ...one, url: `http://n1/${one.op}` }))),
-    'a result of true beside the value': (read) =>
+    'a result of true in addition to the value': (read) =>
       rows(operations(read).map((one) => ({ ...one, result: true }))),
     'r and w': (read) => rows(operations(read).map((one) => ({ ...one, op: one.op[0] }))),
     'times of a request and its response': (read) =>
@@ -78,7 +78,7 @@ describe('words of other tools', () => {
   });
 
   test.each(['DEADLINE_EXCEEDED', 'UNAVAILABLE', 'indeterminate', 'timed_out'])(
-    'a status %s is no failure',
+    'does not treat status %s as a failure',
     async (status) => {
       const [first, second, read] = operations(1);
       const told = [
@@ -92,7 +92,7 @@ describe('words of other tools', () => {
     },
   );
 
-  test('micro-operations with names', async () => {
+  test('micro-operations with named fields', async () => {
     const event = (process: number, type: string, micro: object): object => ({
       ...{ process, type, f: 'txn', value: [micro] },
     });
@@ -108,7 +108,7 @@ describe('words of other tools', () => {
   });
 });
 
-describe('around the events', () => {
+describe('content surrounding the events', () => {
   const table = (read: number): Record<string, unknown>[] =>
     events(read).map(([process, type, f, value]) => ({ process, type, f, value }));
   const ofClient = (read: number, of: number): object[] =>
@@ -122,12 +122,12 @@ describe('around the events', () => {
     comments: (read) => `[\n${rows(table(read)).replaceAll('\n', ', // and\n')}\n]`,
     'a data frame by columns': (read) =>
       JSON.stringify(Object.fromEntries(names.map((name) => [name, column(read, name)]))),
-    'a data frame by columns and numbers': (read) =>
+    'a data frame by columns and row indices': (read) =>
       JSON.stringify(
         Object.fromEntries(names.map((name) => [name, Object.assign({}, column(read, name))])),
       ),
     'a data frame by rows': (read) => JSON.stringify(Object.assign({}, table(read))),
-    'a data frame, names apart': (read) =>
+    'a data frame with separate column names': (read) =>
       JSON.stringify({
         columns: names,
         index: [0],
@@ -135,12 +135,12 @@ describe('around the events', () => {
       }),
     'a list for each client': (read) =>
       JSON.stringify({ clients: [0, 1].map((id) => ({ id, ops: ofClient(read, id) })) }),
-    'a list by the name of each client': (read) =>
+    'lists keyed by client name': (read) =>
       JSON.stringify({ 'client-0': ofClient(read, 0), 'client-1': ofClient(read, 1) }),
   });
 });
 
-describe('operations told as calls', () => {
+describe('operations written as function calls', () => {
   const told =
     (write: (value: number) => unknown, read: unknown, answer: string): ((x: number) => string) =>
     (x) =>
@@ -157,7 +157,7 @@ describe('operations told as calls', () => {
     'with brackets': told((value) => `write(${value})`, 'read()', 'result'),
     'as typed into redis-cli': told((value) => `SET x ${value}`, 'GET x', 'reply'),
     'as lists': told((value) => ['write', 'x', value], ['read', 'x'], 'result'),
-    'by a name and a list': (x) =>
+    'as a name and an argument list': (x) =>
       rows(
         operations(x).map(({ value, op, ...rest }) => ({
           ...rest,
@@ -184,7 +184,7 @@ describe('Porcupine', () => {
     return `<!doctype html>\n<script>\nfunction render(data) { return {a: "}"}; }\nconst data = ${data}\n</script>`;
   };
   judgesBoth({
-    'a page that it drew': (read) =>
+    'its HTML visualization': (read) =>
       drawn(['write(1)', 'write(2)', `read() -> ${read}`, 'cas(2, 3) -> true']),
     events: (read) =>
       JSON.stringify(
@@ -197,7 +197,7 @@ describe('Porcupine', () => {
       ),
   });
 
-  test('partitions are keys of their own, whatever their operations tell', async () => {
+  test('treats each partition as a separate key regardless of its operations', async () => {
     expect(await judged(drawn(['write(1)', 'read() -> 1'], ['write(2)', 'read() -> 2']))).toMatch(
       /^true/,
     );
@@ -211,7 +211,7 @@ describe('Porcupine', () => {
   });
 });
 
-test('transactions by a name of their own, with times', async () => {
+test('accepts transactions with a custom name and timestamps', async () => {
   const told = (read: readonly number[]): string =>
     rows([
       { client: 0, start: 1, end: 2, txn: [['append', 'x', 1]] },
@@ -221,7 +221,7 @@ test('transactions by a name of their own, with times', async () => {
   expect(await judged(told([1]))).toMatch(/^true/);
 });
 
-describe('what became of an operation', () => {
+describe('operation outcomes', () => {
   const judgedWith = (second: object, ...reads: readonly unknown[]): Promise<string> =>
     judged(
       rows([
@@ -237,27 +237,27 @@ describe('what became of an operation', () => {
       ]),
     );
 
-  test.each([0, -1, null])('an end of %s is none', async (end) => {
+  test.each([0, -1, null])('treats an end time of %s as missing', async (end) => {
     expect(await judgedWith({ end }, 1, 2)).toMatch(/^true/);
     expect(await judgedWith({ end }, 2, 1)).toMatch(/^false/);
   });
 
-  test.each(['err', 'exception', 'message'])('a time-out in "%s"', async (name) => {
+  test.each(['err', 'exception', 'message'])('recognizes a timeout in "%s"', async (name) => {
     expect(await judgedWith({ [name]: 'i/o timeout' }, 1, 2)).toMatch(/^true/);
     expect(await judgedWith({ [name]: '' }, 1, 2)).toMatch(/^false/);
   });
 
-  test('a read without an answer says that nothing was there, where others have answers', async () => {
+  test('treats a read without a result as absent if other reads have results', async () => {
     const said = await judgedWith({}, 2, null);
     expect(said).toMatch(/^false/);
     expect(said).toContain(
-      'nil-read: unset (1 read without an answer says that nothing was there)',
+      'nil-read: unset (1 read without a result means that the key was absent)',
     );
     expect(await judgedWith({}, null, null)).toMatch(/^unknown/);
   });
 
   test.each([{ status: 404 }, { error: 'key not found' }, { error: 'ErrNoKey' }])(
-    'a read that is told %j',
+    'interprets a read that returns %j',
     async (told) => {
       const read = (start: number): object => ({
         client: 1,
@@ -274,15 +274,13 @@ describe('what became of an operation', () => {
   );
 });
 
-test('writes without a value are asked about', async () => {
+test('reports writes without a value as ambiguous', async () => {
   const text = rows(operations(1).map(({ value: stored, ...rest }) => ({ ...rest, stored })));
-  expect(await judged(text)).toContain(
-    'no write has a value: say which field holds it with --map value=',
-  );
+  expect(await judged(text)).toContain('no write has a value: specify the field with --map value=');
   expect(await judged(text, { map: 'value=stored' })).toMatch(/^false\n.*returned 1/);
 });
 
-test('put, get and delete are those of a register', async () => {
+test('treats put, get and delete as register operations', async () => {
   const told = (read: string | null): string =>
     rows([
       { client: 0, op: 'put', key: 'x', value: 'a', start: 1, end: 2 },
@@ -293,7 +291,7 @@ test('put, get and delete are those of a register', async () => {
   expect(await judged(told(null))).toMatch(/^true/);
 });
 
-test('writes of single values and reads of all of them are a set', async () => {
+test('infers a set from single-value writes and whole-collection reads', async () => {
   const told = (read: readonly number[]): string =>
     rows([
       ...events(1)
@@ -304,7 +302,7 @@ test('writes of single values and reads of all of them are a set', async () => {
     ]);
   expect(await judged(told([1, 2]))).toMatch(/^true/);
   expect(await judged(told([2]))).toMatch(/^false/);
-  // What the first reads show does not decide it.
+  // The first reads alone must not determine the model.
   const early = [
     { process: 2, type: 'invoke', f: 'read', value: null },
     { process: 2, type: 'ok', f: 'read', value: [] },

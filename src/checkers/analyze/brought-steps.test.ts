@@ -1,10 +1,13 @@
-/** Transactions that were recorded with a row for each step. */
+/** Tests transactions that were recorded with one row per statement. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { dir, judged, rows } from './brought.case.ts';
 
-/** Steps one after the other: `client transaction operation [key [value [status]]]`; `-` is nothing. */
+/**
+ * Parses sequential steps of the form `client transaction operation [key [value [status]]]`. A `-` marks an empty
+ * field.
+ */
 function steps(text: string) {
   return text.split(/,\s*/).map((step, i) => {
     const [client, txn_id, op, key, value, status = 'ok'] = step
@@ -29,11 +32,11 @@ const FORMS: Readonly<Record<string, (text: string) => string>> = {
       ]),
     ),
   'no times': (text) => table(steps(text).map(({ start: _, end: __, ...step }) => step)),
-  'one tick of the clock': (text) =>
+  'identical timestamps': (text) =>
     table(steps(text).map((step) => ({ ...step, start: 5, end: 5 }))),
 };
 
-/** Client 0 reads y as it was when it began: no register does that. */
+/** Client 0 reads y from its initial snapshot, which a linearizable register would not allow. */
 const SNAPSHOT = `0 1 begin, 0 1 read x, 1 1 write x 1, 1 1 write y 1, 1 1 commit, 0 1 read y, 0 1 commit`;
 const WRITE_SKEW = `0 1 read x, 1 2 read y, 0 1 write y 1, 1 2 write x 2, 0 1 commit, 1 2 commit`;
 const afterWrite = (end: string): string =>
@@ -41,27 +44,27 @@ const afterWrite = (end: string): string =>
 
 describe.each(Object.entries(FORMS))('%s', (_, form) => {
   test.each([
-    ['a snapshot', SNAPSHOT, /^true\n[^]*are judged as one/],
-    ['half of a transaction is seen', SNAPSHOT.replace('read y', 'read y 1'), /^false\nG-single/],
+    ['a snapshot', SNAPSHOT, /^true\n[^]*are checked as one/],
+    ['a fractured read', SNAPSHOT.replace('read y', 'read y 1'), /^false\nG-single/],
     ['write skew', WRITE_SKEW, /^false\nG2-item/],
-    ['what was rolled back is read', afterWrite('0 1 ROLLBACK, '), /^false\nG1a/],
+    ['an aborted read', afterWrite('0 1 ROLLBACK, '), /^false\nG1a/],
     ['a commit failed', afterWrite('0 1 commit - - fail, '), /^false\nG1a/],
     ['a commit timed out', afterWrite('0 1 commit - - timeout, '), /^true/],
     ['a commit is missing', afterWrite(''), /^true/],
-    ['a step failed', afterWrite('0 1 write x 2 fail, 0 1 commit, '), /^true/],
+    ['a statement failed', afterWrite('0 1 write x 2 fail, 0 1 commit, '), /^true/],
     [
-      'a step is in doubt',
+      'a statement is indeterminate',
       afterWrite('0 1 write x 2 info, 0 1 commit, '),
-      /^refused: .*write of 2/,
+      /^rejected: .*write of 2/,
     ],
     [
-      'a name is used again',
+      'a transaction id is reused',
       '0 1 write x 1, 0 1 abort, 0 1 write x 2, 0 1 commit, 1 - read x 2',
       /^true/,
     ],
     ['no commits at all', '0 1 write x 1, 0 1 write x 2, 1 2 read x 1, 1 2 read y', /^false\nG1b/],
     [
-      'two of one client are open',
+      'two transactions of one client overlap',
       '0 1 write x 1, 0 2 read x, 0 2 read y, 0 1 commit, 0 2 commit, 1 - read x 1',
       /^true/,
     ],
@@ -70,14 +73,14 @@ describe.each(Object.entries(FORMS))('%s', (_, form) => {
   });
 });
 
-test('a transaction ends with its commit', async () => {
+test('ends a transaction at its commit', async () => {
   const stale = '0 1 write x 1, 0 1 commit, 1 2 read x, 1 2 commit';
   expect(await judged(table(steps(stale)))).toMatch(/^false\nG-single-item-realtime/);
   const open = '0 1 write x 1, 1 2 read x, 1 2 commit, 0 1 commit';
   expect(await judged(table(steps(open)))).toMatch(/^true/);
 });
 
-test('a single write without its commit may not have happened; one without a transaction has', async () => {
+test('treats an uncommitted write as indeterminate and a write outside a transaction as committed', async () => {
   const after = (write: string): string => table(steps(`${write}, 1 2 read x, 1 2 commit`));
   expect(await judged(after('0 1 write y 1, 0 1 commit, 0 2 write x 1'))).toMatch(/^true/);
   expect(await judged(after('0 - write x 1'))).toMatch(/^false/);
@@ -86,22 +89,22 @@ test('a single write without its commit may not have happened; one without a tra
 test.each([
   ['committed', /^true/],
   ['rolled_back', /^false\nG1a/],
-])('each row may say that its transaction was %s', async (word, verdict) => {
+])('accepts the transaction status %s on every row', async (word, verdict) => {
   const text = `0 1 write x 1 ${word}, 0 1 write y 1 ${word}, 1 2 read x 1 committed`;
   expect(await judged(table(steps(text)))).toMatch(verdict);
 });
 
-test('who names a model or a checker gets the rows as they stand, and is told so', async () => {
+test('leaves the rows ungrouped, with a note, if a model or checker is specified', async () => {
   const text = table(steps('0 1 read x, 1 1 write x 1, 1 1 read x 1, 0 1 read x'));
   expect(await judged(text)).toMatch(/^true/);
-  expect(await judged(text, { model: 'register' })).toMatch(/^false\n[^]*judged by itself/);
+  expect(await judged(text, { model: 'register' })).toMatch(/^false\n[^]*checked separately/);
   const path = join(dir, 'counts.mjs');
   const check = '(h) => h.events.length === 8 ? { valid: true } : undefined';
   writeFileSync(path, `export default { name: 'count', check: ${check} };`);
   expect(await judged(text, { ownCheckers: [path], request: { checkers: [] } })).toMatch(/^true/);
 });
 
-test('a number for each operation makes no transactions', async () => {
+test('does not mistake per-operation IDs for transaction IDs', async () => {
   const said = await judged(table(steps('0 1 write x 1, 0 2 write x 2, 1 1 read x 1')));
   expect(said).toMatch(/^false\n.*returned 1/);
   expect(said).not.toContain('transaction');

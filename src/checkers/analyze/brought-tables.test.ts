@@ -1,17 +1,17 @@
-/** Tables as spreadsheets, databases and test programs save them. */
+/** Tests tables exported by spreadsheets, databases and test programs. */
 import { describe, expect, test } from 'vitest';
 import { judged, judgesBoth } from './brought.case.ts';
 
 const table = (...lines: readonly string[]): string => lines.join('\n');
 
-/** Writes 1, then 2, then reads: a row each, with the cells that belong beside the times of each. */
+/** Builds rows that write 1, write 2 and read. Each row has its timestamps and the corresponding entry of `cells`. */
 const timed = (names: string, read: number, ...cells: readonly string[]): string =>
   table(
     `client,op,value,${names}`,
     ...['0,write,1', '0,write,2', `1,read,${read}`].map((row, i) => `${row},${cells[i]}`),
   );
 
-describe('the order of rows', () => {
+describe('row order', () => {
   const newest = (read: number, times: readonly string[]): string =>
     table(
       'time,client,type,op,value',
@@ -21,16 +21,16 @@ describe('the order of rows', () => {
         .toReversed(),
     );
   judgesBoth({
-    'the newest first': (read) => newest(read, ['1', '2', '3', '4', '5', '6']),
-    'the newest first, on a coarse clock': (read) =>
+    'newest first': (read) => newest(read, ['1', '2', '3', '4', '5', '6']),
+    'newest first, with a coarse clock': (read) =>
       newest(read, ['12:00:01', '12:00:01', '12:00:02', '12:00:02', '12:00:03', '12:00:03']),
-    'the newest first, over midnight': (read) =>
+    'newest first, across midnight': (read) =>
       newest(read, ['23:59:58', '23:59:59', '23:59:59.5', '00:00:01', '00:00:02', '00:00:03']),
-    'over midnight': (read) =>
+    'across midnight': (read) =>
       timed('start,end', read, '23:59:57,23:59:58', '23:59:59,00:00:01', '00:00:02,00:00:03'),
-    'minutes and seconds over the full hour': (read) =>
+    'minutes and seconds across an hour boundary': (read) =>
       timed('start,end', read, '59:57.0,59:58.0', '59:59.0,00:01.5', '00:02.0,00:03.0'),
-    'dates in a column of their own': (read) =>
+    'dates in a separate column': (read) =>
       timed(
         'date,start,end',
         read,
@@ -42,15 +42,17 @@ describe('the order of rows', () => {
       ),
   });
 
-  test('a clock that may have begun anew, or not, is asked about', async () => {
+  test('reports a possible clock reset as ambiguous', async () => {
     const said = await judged(
       timed('start,end', 1, '12:59:57,12:59:58', '12:59:59,1:00:01', '1:00:02,1:00:03'),
     );
-    expect(said).toMatch(/^refused: .*line 3: the times go back by hours: is this the next day/);
+    expect(said).toMatch(
+      /^rejected: .*line 3: the times jump backward, which may or may not be the next day/,
+    );
   });
 });
 
-describe('several runs', () => {
+describe('multiple runs', () => {
   const runs = (name: string, read: number, later = 0): string =>
     table(
       `${name},client,op,value,start,end`,
@@ -63,35 +65,35 @@ describe('several runs', () => {
     ['Trial No', 10],
     ['iteration', 0],
     ['seed', 0],
-  ])('by %s, %d later, are judged each by itself', async (name, later) => {
+  ])('checks runs separately when identified by %s and offset by %d', async (name, later) => {
     const said = await judged(runs(name, 2, later));
     expect(said).toMatch(/^true/);
-    expect(said).toContain(`the column ${name} names several runs`);
+    expect(said).toContain(`the column ${name} identifies several runs`);
     expect(await judged(runs(name, 1, later))).toMatch(
       /^false\n.*by process 1 of run 2 returned 1/,
     );
   });
 
-  test('rounds that go on are one history, unless --map says otherwise', async () => {
+  test('treats consecutive rounds as one history unless --map says otherwise', async () => {
     const text = runs('round', 2, 10).replace('2,0,write,2', '2,0,write,3');
     const said = await judged(text.replace('read,2', 'read,1').replace('write,3', 'read,1'));
     expect(said).toMatch(/^true/);
-    expect(said).toContain('--map run=round if each begins anew');
+    expect(said).toContain('--map run=round if each is a separate run');
     const alone = text.replace('read,2', 'read,1').replace('write,3', 'read,1');
-    expect(await judged(alone, { map: 'run=round' })).toMatch(/^false\n.*nobody ever wrote/);
+    expect(await judged(alone, { map: 'run=round' })).toMatch(/^false\n.*was never written/);
   });
 
-  test('are noticed in the middle of a large table', async () => {
+  test('detects a second run in the middle of a large table', async () => {
     const row = (run: number, i: number): string =>
       `${run},0,${i % 2 === 0 ? 'write' : 'read'},${i >> 1},${2 * i},${2 * i + 1}`;
     const all = Array.from({ length: 200 }, (_, i) => row(i < 100 ? 1000 : 1001, i % 100));
     expect(await judged(table('run,client,op,value,start,end', ...all))).toMatch(
-      /^true\n[^]*names several runs/,
+      /^true\n[^]*identifies several runs/,
     );
   });
 });
 
-describe('a write that failed', () => {
+describe('detecting failed writes', () => {
   test.each([
     ['errno', '', '110'],
     ['errno', '0', '110'],
@@ -103,14 +105,14 @@ describe('a write that failed', () => {
     ['failed', 'false', 'true'],
     ['timeout', '0', '1'],
     ['err', '<nil>', 'EOF'],
-  ])('by %s: "%s" or "%s"', async (name, good, bad) => {
+  ])('uses the column %s with values "%s" and "%s"', async (name, good, bad) => {
     const told = (second: string): string =>
       timed(`start,end,${name}`, 1, `1,2,${good}`, `3,4,${second}`, `5,6,${good}`);
     expect(await judged(told(bad))).toMatch(/^true/);
     expect(await judged(told(good))).toMatch(/^false\n.*returned 1/);
   });
 
-  test('by an error beside the end of its call', async () => {
+  test('uses an error column next to the end time', async () => {
     const told = (error: string): string =>
       table(
         'client,event,op,value,error',
@@ -133,10 +135,10 @@ describe('durations', () => {
     expect(await judged(timed(names, 1, one, long, three))).toMatch(/^true/);
   });
 
-  test('of a known unit beside times of an unknown one are asked about', async () => {
+  test('reports durations with a unit as ambiguous if the timestamps have none', async () => {
     const said = await judged(timed('start,latency_ms', 1, '1,5', '20,5', '30,5'));
     expect(said).toContain(
-      'line 2: the start is 1, of which unit? Say so in the name of its column',
+      'line 2: the start is 1, but its unit is unknown. Add the unit to the column name',
     );
   });
 });

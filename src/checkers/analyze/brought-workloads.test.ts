@@ -1,4 +1,4 @@
-/** Workloads by their operations alone: queues, counters and locks, as their tests call them. */
+/** Tests that queue, counter and lock workloads are inferred from their operation names. */
 import { describe, expect, test } from 'vitest';
 import { judged } from './brought.case.ts';
 
@@ -12,38 +12,38 @@ const edn = (...events: readonly Event[]): string =>
     )
     .join('\n');
 
-/** Both events of an operation. */
+/** Returns the invocation and completion of an operation. */
 const done = (process: number, f: string, given: string, said = given): readonly Event[] => [
   [process, 'invoke', f, given],
   [process, 'ok', f, said],
 ];
 
-describe('a queue of which nobody said whether it keeps the order', () => {
+describe('a queue with unspecified ordering', () => {
   const put = [...done(0, 'enqueue', '1'), ...done(0, 'enqueue', '2')];
   const take = (element: string): readonly Event[] => done(1, 'dequeue', 'nil', element);
 
-  test('is valid if it does', async () => {
+  test('is valid if it is FIFO', async () => {
     expect(await judged(edn(...put, ...take('1'), ...take('2')))).toMatch(/^true/);
   });
 
-  test('is unknown if the search ends early, and nobody says that it keeps the order', async () => {
+  test('is unknown, and is not described as FIFO, if the search stops early', async () => {
     const text = edn(...put, ...take('1'), ...take('2'));
     const said = await judged(text, { request: { limits: { steps: 0 }, algorithm: 'wgl' } });
     expect(said).toMatch(/^unknown/);
-    expect(said).toContain('model: queue (nobody said whether it keeps the order');
+    expect(said).toContain('model: queue (FIFO order is assumed');
   });
 
-  test('is invalid if elements come out twice', async () => {
+  test('is invalid if an element is dequeued twice', async () => {
     expect(await judged(edn(...put, ...take('1'), ...take('1')))).toMatch(/^false/);
   });
 
-  test('is asked about if the answer depends on it', async () => {
+  test('requires --model if the verdict depends on the ordering', async () => {
     const said = await judged(edn(...put, ...take('2'), ...take('1')));
-    expect(said).toContain('in another order than they were put in');
+    expect(said).toContain('in a different order than they entered it');
     expect(await judged(edn(...put, ...take('2')), { model: 'unordered-queue' })).toMatch(/^true/);
   });
 
-  test('that is drained has to give back all elements', async () => {
+  test('must return every element when drained', async () => {
     expect(await judged(edn(...put, ...done(1, 'drain', 'nil', '[2 1]')))).toMatch(/^true/);
     expect(await judged(edn(...put, ...done(1, 'drain', 'nil', '[2]')))).toMatch(/^false/);
   });
@@ -56,39 +56,39 @@ describe('a counter', () => {
     ...done(0, 'decrement', 'nil'),
   ];
 
-  test('goes up and down by one where nothing else is said', async () => {
+  test('increments and decrements by one by default', async () => {
     expect(await judged(edn(...steps, ...done(1, 'read', 'nil', '3')))).toMatch(/^true/);
     expect(await judged(edn(...steps, ...done(1, 'read', 'nil', '4')))).toMatch(
-      /^false\n.*none in which it returned 4\. All of them leave 3\./,
+      /^false\n.*no order in which it returned 4\. Every linearization up to that point leaves 3\./,
     );
   });
 
-  test('may answer with its value', async () => {
+  test('may return its new value', async () => {
     expect(await judged(edn(...steps, ...done(1, 'inc', 'nil', '4')))).toMatch(/^true/);
     expect(await judged(edn(...steps, ...done(1, 'inc', 'nil', '5')))).toMatch(/^false/);
   });
 });
 
-test('a lock that two hold', async () => {
+test('detects a lock with two holders', async () => {
   const lock = (process: number): readonly Event[] => done(process, 'lock', 'nil');
   expect(await judged(edn(...lock(0), ...lock(1)))).toMatch(
-    /^false\n.*All of them leave the lock taken\./,
+    /^false\n.*Every linearization up to that point leaves the lock held\./,
   );
   expect(await judged(edn(...lock(0), ...done(0, 'unlock', 'nil'), ...lock(1)))).toMatch(/^true/);
 });
 
-test("Maelstrom's echo: the answer is what was asked", async () => {
+test("checks that Maelstrom's echo response matches the request", async () => {
   const told = (answer: string): string =>
     edn(
       ...done(0, 'echo', '"Please echo 5"', `{:type "echo_ok", :echo "${answer}", :in_reply_to 1}`),
     );
   expect(await judged(told('Please echo 5'))).toMatch(/^true/);
   expect(await judged(told('Please echo 6'))).toMatch(
-    /^false\nwrong-echo echo "Please echo 5" .* was answered with "Please echo 6"/,
+    /^false\nwrong-echo echo "Please echo 5" .* returned "Please echo 6"/,
   );
 });
 
-test("registers with the versions that Jepsen's tests of etcd record", async () => {
+test("accepts the versioned registers of Jepsen's etcd tests", async () => {
   const told = (version: number, value: number): string =>
     edn(
       ...done(0, 'write', '[7 [nil 3]]', '[7 [1 3]]'),

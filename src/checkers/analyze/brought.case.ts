@@ -1,4 +1,4 @@
-/** Judges a text as a file that somebody brings. */
+/** Helpers that check a string as if it were a history file from an external tool. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,13 +8,13 @@ import { columnMap } from '../../history/formats/fields.ts';
 import type { CheckJob } from './checked.ts';
 import { checkJob } from './check-job.ts';
 
-/** Scratch. */
+/** A temporary directory for the test files. */
 export const dir = mkdtempSync(join(tmpdir(), 'hermes-brought-'));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
 type Asked = Omit<Partial<CheckJob>, 'map'> & { readonly map?: string };
 
-/** The verdict with everything that is said of it; of a refusal its sentence. */
+/** Returns the verdict with its explanation and notes, or the error message if the file is rejected. */
 export async function judged(
   text: string | Buffer,
   asked: Asked = {},
@@ -34,15 +34,15 @@ export async function judged(
           : [verdict.why];
     return [`${verdict.valid}`, ...why, ...notes].join('\n');
   } catch (error) {
-    if (error instanceof UserError) return `refused: ${error.message}`;
+    if (error instanceof UserError) return `rejected: ${error.message}`;
     throw error;
   }
 }
 
-/** An event: who, what kind, which operation, and its value. */
+/** An event as a tuple of process, type, operation and value. */
 export type Told = readonly [number, string, string, number | null];
 
-/** Process 0 writes 1, then 2; then process 1 reads that. */
+/** Returns a history in which process 0 writes 1 and then 2, and process 1 then reads `read`. */
 export function events(read: number): readonly Told[] {
   return [
     [0, 'invoke', 'write', 1],
@@ -54,7 +54,7 @@ export function events(read: number): readonly Told[] {
   ];
 }
 
-/** The same as whole operations. */
+/** An operation with its invocation and completion in one record. */
 export interface Whole {
   readonly client: number;
   readonly op: string;
@@ -71,12 +71,12 @@ export function operations(read: number): readonly Whole[] {
   ];
 }
 
-/** As JSON, one a line. */
+/** Formats the objects as JSON Lines. */
 export function rows(all: readonly object[]): string {
   return all.map((one) => JSON.stringify(one)).join('\n');
 }
 
-/** Whatever their form, the history is invalid where 1 is read, and valid where 2 is. */
+/** Asserts for each format that the history is invalid if the read returns 1 and valid if it returns 2. */
 export function judgesBoth(forms: Readonly<Record<string, (read: number) => string>>): void {
   test.each(Object.entries(forms))('%s', async (_, form) => {
     expect(await judged(form(1))).toMatch(/^false\n.*returned "?1"?\b/);

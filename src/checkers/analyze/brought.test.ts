@@ -1,4 +1,4 @@
-/** Histories as people bring them: taken as they are meant, and what decided it is said. */
+/** Tests that external histories are interpreted as intended and that each inference is reported. */
 import { describe, expect, test } from 'vitest';
 import { judged } from './brought.case.ts';
 
@@ -11,29 +11,29 @@ const STALE = [
 const MAP = 'process=who,f=op,start=from,end=to';
 const ROWS = STALE.slice(1);
 
-describe('a table in which a read is stale is invalid, however it was saved', () => {
+describe('finds a stale read in a table of any format', () => {
   const cells = (rows: readonly string[], separator: string): string =>
     rows.join('\n').replaceAll(',', separator);
   test.each<[string, string | Buffer, string?]>([
     ['as programs write it', STALE.join('\n')],
-    ['without names', ROWS.join('\n'), 'process=1,f=2,key=3,value=4,start=5,end=6'],
+    ['without a header', ROWS.join('\n'), 'process=1,f=2,key=3,value=4,start=5,end=6'],
     ['with a title and empty rows above', ['Run 7,,,,,', ',,,,,', '', ...STALE].join('\r\n')],
-    ['with a line that tells the separator', ['sep=;', cells(STALE, ';')].join('\n')],
+    ['with a line that declares the separator', ['sep=;', cells(STALE, ';')].join('\n')],
     ['with decimal commas', cells(STALE, ';').replaceAll('.', ',')],
     ['with decimal commas between tabs', cells(STALE, '\t').replaceAll('.', ',')],
     ['as Unicode text', Buffer.from(`\uFEFF${cells(STALE, '\t')}`, 'utf16le')],
-    ['with old line ends', STALE.join('\r')],
-    ['with blanks and capitals', STALE.join('\n').replaceAll('write', ' Write ')],
+    ['with CR line endings', STALE.join('\r')],
+    ['with spaces and capital letters', STALE.join('\n').replaceAll('write', ' Write ')],
     [
-      'with thousands',
+      'with thousands separators',
       STALE.join('\n')
         .replaceAll(',1,', ',"1,250",')
         .replace(/"1,250"(.*)$/, '1250$1'),
     ],
-    ['with wide digits', STALE.join('\n').replace('5.5', '５．５')],
+    ['with full-width digits', STALE.join('\n').replace('5.5', '５．５')],
     ['in Markdown', ['```', ...STALE, '```'].join('\n')],
     [
-      'as a table of Markdown',
+      'as a Markdown table',
       STALE.toSpliced(1, 0, '---,---,---,---,---,---')
         .map((row) => `| ${row.replaceAll(',', ' | ')} |`)
         .join('\n'),
@@ -42,7 +42,7 @@ describe('a table in which a read is stale is invalid, however it was saved', ()
     expect(await judged(text, { map }, 'table.csv')).toMatch(/^false\n.*returned 1/);
   });
 
-  test.each(['', '.0'])('times of 64 bits keep their order%s', async (point) => {
+  test.each(['', '.0'])('preserves the order of 64-bit timestamps%s', async (point) => {
     const since1970 = (n: number): string =>
       `17700000000000000${String(n).padStart(2, '0')}${point}`;
     const rows = STALE.map((row, i) =>
@@ -63,20 +63,20 @@ describe('dates with the year last', () => {
     );
 
   test.each([
-    ['with points', () => '1.3.2026'],
-    ['with slashes, all of one day', () => '3/1/2026'],
-    ['with slashes, where the month shows', (i: number) => `3/${14 + i}/2026`],
+    ['with dots', () => '1.3.2026'],
+    ['with slashes, all on one day', () => '3/1/2026'],
+    ['with slashes and an unambiguous month', (i: number) => `3/${14 + i}/2026`],
   ])('%s', async (_, day) => {
     expect(await judged(dated(on(day)), { map: MAP })).toMatch(/^false\n.*returned 1/);
   });
 
-  test('where the month is unclear it is asked for', async () => {
+  test('rejects dates with an ambiguous month', async () => {
     const said = await judged(dated(on((i) => `3/${1 + i}/2026`)), { map: MAP });
-    expect(said).toContain('after a 3/1/2026: which number is the month?');
+    expect(said).toContain('an earlier date is 3/1/2026, so the month is ambiguous');
   });
 });
 
-describe('objects as programs print them', () => {
+describe('objects printed by programs', () => {
   const python = (type: string, f: string, value: string): string =>
     `{'process': 0, 'type': '${type}', 'f': '${f}', 'value': ${value}}`;
   const quotes = [
@@ -87,7 +87,7 @@ describe('objects as programs print them', () => {
   ];
   test.each<[string, string, RegExp, string?]>([
     ['Python', quotes.join('\n'), /returned "it's"/],
-    ['a list of Python', `[${quotes.join(', ')}]`, /returned "it's"/],
+    ['a Python list', `[${quotes.join(', ')}]`, /returned "it's"/],
     [
       'Ruby',
       `{:process=>0, :type=>:invoke, :f=>"write", :value=>1}
@@ -138,40 +138,40 @@ Operation { client: 1, op: Get { key: "x" }, start: 50, end: None, result: None 
     );
   });
 
-  test('what is none of these is refused', async () => {
+  test('rejects unrecognized syntax', async () => {
     for (const text of ['{a: [1, 2}', '{a: {b: 1}', "{'a' 1}", `{a: ${'['.repeat(20_000)}`])
-      expect(await judged(text)).toMatch(/^refused|torn/);
+      expect(await judged(text)).toMatch(/^rejected|truncated/);
   });
 });
 
 test.each<[string, string, string?]>([
   [
-    'numbers for operations, as Porcupine’s models have them',
+    'numeric operation codes, as in Porcupine’s models',
     `[{"ClientId":0,"Input":{"Op":1,"Key":"x","Value":"y"},"Call":0,"Output":{"Value":""},"Return":10},
 {"ClientId":1,"Input":{"Op":0,"Key":"x","Value":""},"Call":20,"Output":{"Value":"z"},"Return":30}]`,
     'read=0,write=1',
   ],
   [
-    'Rust, events with a tag inside and a clock of two numbers',
+    'Rust, internally tagged events with two-part timestamps',
     `{"thread":"ThreadId(2)","kind":"Invoke","op":{"type":"Write","value":1},"ts":{"secs":1,"nanos":5}}
 {"thread":"ThreadId(2)","kind":"Ok","op":{"type":"Write","value":1},"ts":{"secs":1,"nanos":9}}
 {"thread":"ThreadId(3)","kind":"Invoke","op":{"type":"Read"},"ts":{"secs":2,"nanos":5}}
 {"thread":"ThreadId(3)","kind":"Ok","op":{"type":"Read","value":"z"},"ts":{"secs":2,"nanos":9}}`,
   ],
   [
-    'Rust, events with the name of their kind around them',
+    'Rust, externally tagged events',
     `[{"process":0,"time":1,"event":{"Invoke":{"Write":{"key":1,"value":2}}}},{"process":0,"time":2,"event":{"Return":"WriteOk"}},
 {"process":1,"time":3,"event":{"Invoke":{"Read":{"key":1}}}},{"process":1,"time":4,"event":{"Return":{"ReadOk":{"value":"z"}}}}]`,
   ],
   [
-    'Java, with ids in the names and truth values',
+    'Java, with ids in the names and booleans',
     `{"processId":1,"eventType":"INVOKE","operation":"WRITE","value":true,"nanoTime":100}
 {"processId":1,"eventType":"OK","operation":"WRITE","value":true,"nanoTime":200}
 {"processId":2,"eventType":"INVOKE","operation":"READ","nanoTime":300}
 {"processId":2,"eventType":"OK","operation":"READ","value":"z","nanoTime":400}`,
   ],
   [
-    'dates as times, and a cas by the names of its values',
+    'dates as times, and a cas with named values',
     ['write 1', 'cas {"from":1,"to":2}', 'read null "z"']
       .flatMap((line, i) => {
         const [f, asked, said = asked] = line.split(' ');
@@ -182,17 +182,17 @@ test.each<[string, string, string?]>([
       })
       .join('\n'),
   ],
-])('events of %s', async (_, text, map) => {
+])('reads events printed by %s', async (_, text, map) => {
   expect(await judged(text, map === undefined ? {} : { map })).toMatch(/^false\n.*returned "z"/);
 });
 
 test.each([
   ['Python, Kotlin', "Op(client=1, f='write', value=5, start=1, end=2)", '\n'],
-  ['a list of Python', "Op(client=1, f='write', value=5, start=1, end=2)", ', '],
+  ['a Python list', "Op(client=1, f='write', value=5, start=1, end=2)", ', '],
   ['Java', 'Operation{client=1, type=WRITE, value=5, start=1, end=2}', '\n'],
-  ['records of Java', 'Operation[client=1, type=WRITE, value=5, start=1, end=2]', '\n'],
+  ['Java records', 'Operation[client=1, type=WRITE, value=5, start=1, end=2]', '\n'],
   ['a list of records', 'Operation[client=1, type=WRITE, value=5, start=1, end=2]', ', '],
-])('data classes: %s', async (_, write, between) => {
+])('reads data classes: %s', async (_, write, between) => {
   const read = write
     .replace(/write/i, 'read')
     .replace('value=5, start=1, end=2', 'value=4, start=3, end=4');
@@ -201,20 +201,20 @@ test.each([
   expect(await judged(text)).toMatch(/^false\n.*returned 4/);
 });
 
-test('an answer that holds both its outcome and what was read', async () => {
+test('accepts a response that contains both the outcome and the value read', async () => {
   const text = `{"thread":1,"op":"write","arg":5,"start":1,"end":2,"res":{"ok":true}}
 {"thread":2,"op":"read","start":3,"end":4,"res":{"ok":true,"value":4}}`;
   expect(await judged(text)).toMatch(/^false\n.*returned 4/);
 });
 
-test('operations that are only numbered are asked about', async () => {
+test('reports numeric operation codes as ambiguous', async () => {
   const rows = 'client,op,value,start,end\n0,1,5,1,2';
   expect(await judged(rows)).toContain(
-    'the operation is 1: say what that means, as in --map read=0',
+    'the operation is 1: specify what it means, as in --map read=0',
   );
 });
 
-describe('a table as programs print it', () => {
+describe('tables printed by programs', () => {
   const cells = [
     ['client', 'op', 'value', 'start', 'end'],
     ['a', 'write', '1', '1', '2'],
@@ -225,7 +225,7 @@ describe('a table as programs print it', () => {
   const rule = columns[0]?.map(() => '-------').join('+');
   test.each([
     ['in columns', columns.map((row) => row.join(''))],
-    ['with single blanks', cells.map((row) => row.join(' '))],
+    ['with single spaces', cells.map((row) => row.join(' '))],
     ['by pandas', columns.map((row, i) => `${i === 0 ? ' ' : i - 1}  ${row.join('')}`)],
     ['by psql', columns.map((row) => row.join('|')).toSpliced(1, 0, rule ?? '')],
     [
@@ -236,20 +236,20 @@ describe('a table as programs print it', () => {
     expect(await judged(lines.join('\n'))).toMatch(/^false\n.*returned 1/);
   });
 
-  test('a gap in it is refused', async () => {
+  test('rejects a table with omitted rows', async () => {
     const said = await judged('client op value start end\na write 1 1 2\nb read 5 6');
-    expect(said).toContain('line 3: 4 words stand under 5 names');
+    expect(said).toContain('line 3: the row has 4 cells but the header has 5');
   });
 
-  test('without names', async () => {
+  test('reads a table without a header', async () => {
     const rows = ['0,invoke,write,1', '0,ok,write,1', '1,invoke,read,', '1,ok,read,2'];
     expect(await judged(rows.join('\n'))).toMatch(/^false\n.*returned 2/);
-    // Names that are not clear are asked about, and no event below them stands for them.
+    // Ambiguous column names are an error. A data row below them must not be used as the header instead.
     expect(await judged(['client,worker,f,type', ...rows].join('\n'))).toMatch(/could both be/);
   });
 });
 
-describe('what became of an operation, by a column of any name', () => {
+describe('outcome columns with arbitrary names', () => {
   const judgedWith = (name: string, write: string, read: string): Promise<string> =>
     judged(
       `client,op,value,start,end,${name}\n1,write,1,1,2,${write}\n1,write,2,3,4,${read}\n2,read,2,5,6,${write}`,
@@ -262,7 +262,7 @@ describe('what became of an operation, by a column of any name', () => {
     expect(await judgedWith(name, good, bad)).toMatch(/^false\n.*returned 2/);
   });
 
-  test('an answer that is an outcome', async () => {
+  test('recognizes a response that is an outcome', async () => {
     const rows = (became: string): string =>
       `client,op,value,start,end,result\n0,write,1,1,2,OK\n0,write,2,3,4,${became}\n1,read,,5,6,1`;
     expect(await judged(rows('OK'))).toMatch(/^false\n.*returned 1/);
@@ -274,37 +274,39 @@ test.each([
   ['start', 'duration', '0.5'],
   ['start_ms', 'latency_us', '500'],
   ['start_s', 'elapsed_ms', '500'],
-])('operations of %s and %s', async (start, duration, half) => {
+])('accepts operations named %s and %s', async (start, duration, half) => {
   const rows = (long: string): string =>
     `client,op,value,${start},${duration}\n0,write,1,1,${half}\n0,write,2,2,${long}\n1,read,1,3,${half}`;
   expect(await judged(rows(half))).toMatch(/^false\n.*returned 1/);
   expect(await judged(rows(`${Number(half) * 4}`))).toMatch(/^true/);
 });
 
-test('operations with all that they were given in one cell, and names of two words', async () => {
+test('accepts all arguments in one cell and two-word operation names', async () => {
   const rows = (stale: string): string =>
     `client,op,result,start,end\n0,SET x 1,OK,1,2\n0,SET x 2,OK,3,4\n1,GET x,${stale},5,6`;
   const said = await judged(rows('1'));
   expect(said).toMatch(/^false\n.*returned 1/);
-  expect(said).toContain('"SET x 1" is taken as f=set,key=x,value=1');
+  expect(said).toContain('"SET x 1" was parsed as f=set,key=x,value=1');
   expect(await judged(rows('2'))).toMatch(/^true/);
   const named = 'client,op,value,start,end\n0,write it,1,1,2\n1,read it,2,3,4';
-  expect(await judged(named)).toMatch(/^refused: no built-in model knows the operation "write it"/);
+  expect(await judged(named)).toMatch(
+    /^rejected: no built-in model supports the operation "write it"/,
+  );
   expect(await judged(named, { map: 'write=write it,read=read it' })).toMatch(/^false/);
 });
 
-test('samples of JMeter', async () => {
+test('reads JMeter samples', async () => {
   const rows = `timeStamp,elapsed,label,value,threadName,success
 1700000000000,5,write,1,t1,true\n1700000000010,5,write,2,t1,true\n1700000000020,5,read,1,t2,true`;
   expect(await judged(rows, { map: 'f=label' })).toMatch(/^false\n.*returned 1/);
 });
 
-test('a duration of an unknown unit is asked about', async () => {
+test('reports a duration without a unit as ambiguous', async () => {
   const rows = 'client,op,value,start,latency\n0,write,1,2026-03-01 10:00:00.5,12';
-  expect(await judged(rows)).toContain('line 2: the duration is 12, of which unit?');
+  expect(await judged(rows)).toContain('line 2: the duration is 12, but its unit is unknown');
 });
 
-test('values of 64 bits are shown as they stand there', async () => {
+test('shows 64-bit values exactly as written', async () => {
   const rows =
     'client,op,value,start,end\n0,write,9007199254740993,1,2\n0,read,9007199254740992,3,4';
   expect(await judged(rows)).toMatch(/^false\n.*returned 9007199254740992,/);
@@ -314,12 +316,12 @@ test.each([
   "[(0, 'invoke', 'write', 1), (0, 'ok', 'write', 1),\n (1, 'invoke', 'read', None), (1, 'ok', 'read', 2)]",
   '[0,"invoke","write",1]\n[0,"ok","write",1]\n[1,"invoke","read",null]\n[1,"ok","read",2]\n',
   '[[0,"invoke","write","x",1],[0,"ok","write","x",1],[1,"invoke","read","x",null],[1,"ok","read","x",2]]',
-])('events as lists: %s', async (text) => {
+])('reads events written as lists: %s', async (text) => {
   expect(await judged(text)).toMatch(/^false\n.*returned 2/);
-  expect(await judged(text.replace('"ok"', '7').replace("'ok'", '7'))).toMatch(/no event/);
+  expect(await judged(text.replace('"ok"', '7').replace("'ok'", '7'))).toMatch(/expected an event/);
 });
 
-test('Jepsen events in the middle of an issue', async () => {
+test('finds Jepsen events inside an issue report', async () => {
   const text = `It's wrong, I think:
 
 **{:type :invoke, :f :write, :value 4, :process 3}**
@@ -329,15 +331,19 @@ test('Jepsen events in the middle of an issue', async () => {
 {:valid? false, :op {:type :ok, :f :read, :value 3, :process 5}}`;
   const said = await judged(text, {}, 'issue.md');
   expect(said).toMatch(/^false\n.*returned 3/);
-  expect(said).toContain('4 events were found in the text around them');
+  expect(said).toContain('4 events were extracted from the surrounding text');
 });
 
 test.each([
-  ['1.250', '3,5', '"1.250" may be a number of thousands, since others have a decimal comma'],
-  ['1,250', '900', '"1,250" may be a number of thousands, or one with a fraction'],
-  ['1.250', '1.250.000', '"1.250" may be a number of thousands, as others are'],
-  ['2.1E+03', '0,5', '"2.1E+03" is a number that a spreadsheet has shortened'],
-])('a number that may be two is asked about: %s beside %s', async (one, other, says) => {
+  [
+    '1.250',
+    '3,5',
+    '"1.250" may contain a thousands separator, because other cells use a decimal comma',
+  ],
+  ['1,250', '900', '"1,250" may contain a thousands separator or a decimal separator'],
+  ['1.250', '1.250.000', '"1.250" may contain a thousands separator, as other cells do'],
+  ['2.1E+03', '0,5', '"2.1E+03" was rounded by a spreadsheet'],
+])('reports an ambiguous number: %s next to %s', async (one, other, says) => {
   const separator = one.includes('.') ? ';' : '\t';
   const rows = [
     ['client', 'op', 'value', 'start', 'end'],
@@ -348,10 +354,10 @@ test.each([
 });
 
 test.each([
-  ['in a fence', ['```json', '@', '```', '']],
+  ['in a code fence', ['```json', '@', '```', '']],
   ['below a comment', ['// from run 7', '@']],
-  ['below a comment of Python', ['# from run 7', '', '@']],
-])('events %s', async (_, around) => {
+  ['below a Python comment', ['# from run 7', '', '@']],
+])('reads events %s', async (_, around) => {
   const events = [
     '{"process":0,"type":"invoke","f":"write","value":1}',
     '{"process":0,"type":"ok","f":"write","value":1}',
@@ -369,7 +375,7 @@ test.each([
   '14 Mar 2026 09:00:0@',
   'Sat Mar 14 09:00:0@ 2026',
   '2026-03-14 09:00:00.00000000@ +0100 CET m=+0.00001',
-])('times like %s', async (form) => {
+])('reads timestamps such as %s', async (form) => {
   const rows = STALE.map((row, i) => {
     const at = (n: number): string => form.replace('@', `${n}`);
     return i === 0 ? row : row.replace(/[^,]+,[^,]+$/, `${at(2 * i)},${at(2 * i + 1)}`);
@@ -377,8 +383,8 @@ test.each([
   expect(await judged(rows.join('\n'), { map: MAP })).toMatch(/^false\n.*returned 1/);
 });
 
-describe('what others call things', () => {
-  test('fields of JSON, with numbers as text and times that decide', async () => {
+describe('alternative names', () => {
+  test('accepts JSON fields with numeric strings and orders events by timestamp', async () => {
     const events = [
       { p: 1, type: 'invoke', f: 'get', k: 'x', t_ns: '30' },
       { p: 1, type: 'ok', f: 'get', k: 'x', v: '7', t_ns: '40' },
@@ -392,13 +398,13 @@ describe('what others call things', () => {
       const said = await judged(text);
       expect(said).toMatch(/^true\n/);
       expect(said).toContain('fields: process=p,type=type,f=f,key=k,time=t_ns');
-      expect(said).toContain('in the order of their times');
+      expect(said).toContain('sorted by time');
       expect(said).toContain('operations: get as read, set as write');
-      expect(said).toContain('"1" and 1 are taken as one value');
+      expect(said).toContain('"1" and 1 are treated as one value');
     }
   });
 
-  test('--map names the fields of JSON too', async () => {
+  test('applies --map to JSON fields', async () => {
     const text = [
       { machine: 'a', what: 'write', kind: 'invoke', x: 1 },
       { machine: 'a', what: 'write', kind: 'ok', x: 1 },
@@ -411,7 +417,7 @@ describe('what others call things', () => {
     expect(await judged(text, { map })).toMatch(/^false\n.*returned 2/);
   });
 
-  test('the end of an operation and its outcome apart, and a sum below them', async () => {
+  test('accepts separate end and outcome columns followed by a totals row', async () => {
     const rows = [
       'client,op,event,value,status',
       '0,PUT,start,1,',
@@ -422,7 +428,7 @@ describe('what others call things', () => {
     ];
     const said = await judged(rows.join('\n'));
     expect(said).toMatch(/^true\n/);
-    expect(said).toContain('line 6 holds no operation and was left out');
+    expect(said).toContain('line 6 contains no operation and was skipped');
     expect(await judged(rows.join('\n').replace('error', 'aborted'))).toMatch(/^false\n/);
   });
 
@@ -431,7 +437,7 @@ describe('what others call things', () => {
     ['start', 'end', 0.001, '1.000 ms'],
     ['start', 'end', 1, '1 ns'],
     ['start', 'end', 1_770_000_000_000, '1770000000000.000 ms'],
-  ])('times in %s and %s count %s as %s', async (start, end, tick, shown) => {
+  ])('with times in %s and %s, interprets %s as %s', async (start, end, tick, shown) => {
     const at = (n: number): string => String(Math.round(n * tick * 1000) / 1000);
     const rows = [
       `client,op,value,${start},${end}`,
@@ -439,10 +445,10 @@ describe('what others call things', () => {
       `0,write,2,${at(3)},${at(4)}`,
       `1,read,1,${at(5)},${at(6)}`,
     ];
-    expect(await judged(rows.join('\n'))).toContain(`had ended ${shown} before it began`);
+    expect(await judged(rows.join('\n'))).toContain(`completed ${shown} before it began`);
   });
 
-  test('a cas as Python writes it into a cell', async () => {
+  test('accepts a cas written into a cell by Python', async () => {
     const rows = [
       'thread,operation,argument,returned,began_at,ended_at',
       '0,write,1,None,0.1,0.2',
@@ -452,12 +458,12 @@ describe('what others call things', () => {
     expect(await judged(rows.join('\n'))).toMatch(/^false\n.*returned 1/);
   });
 
-  test('starts without ends are no history', async () => {
+  test('rejects a history with start times but no end times', async () => {
     const said = await judged('client,op,value,start\n0,write,1,100');
     expect(said).toContain('no operation has an end');
   });
 
-  test('a field that only later events have', async () => {
+  test('recognizes a field that only appears in later events', async () => {
     const text =
       '{"op":"write","thread":1,"arg":3,"t0":1,"t1":2}\n{"op":"read","thread":2,"got":4,"t0":3,"t1":4}';
     const map = 'start=t0,end=t1,result=got';
@@ -465,8 +471,10 @@ describe('what others call things', () => {
     expect(await judged(text, { map: `${map}x` })).toContain('there is no field "gotx"');
   });
 
-  test('an operation that no model knows is named', async () => {
+  test('names an operation that no model supports', async () => {
     const rows = 'client,op,value,start,end\n0,frobnicate,1,1,2';
-    expect(await judged(rows)).toContain('refused: no built-in model knows the operation "frob');
+    expect(await judged(rows)).toContain(
+      'rejected: no built-in model supports the operation "frob',
+    );
   });
 });

@@ -1,4 +1,4 @@
-/** What `hermes check` does: finds the histories that somebody names, and has each judged, off this thread. */
+/** Implements `hermes check`: locates the given histories and checks each one in a worker thread. */
 import { availableParallelism } from 'node:os';
 import { basename, relative } from 'node:path';
 import { inOrder } from '../../base/in-order.ts';
@@ -13,7 +13,7 @@ import type { CheckJob, Checked } from './checked.ts';
 export interface CheckOptions extends Omit<CheckJob, 'path'> {
   readonly store: string;
   readonly limits: CheckLimits;
-  /** The flags as typed, each with its value; `again` repeats them. */
+  /** The flags as the user typed them, each with its value. They are repeated in `again`. */
   readonly typed?: readonly string[];
 }
 
@@ -21,24 +21,24 @@ export interface FileReport {
   readonly located: Located;
   readonly job: CheckJob;
   readonly checked: Checked;
-  /** A line to paste that asks the same again. */
+  /** The command line that repeats the check. */
   readonly again: string;
-  /** The same line with a higher limit, where the check came to no verdict. */
+  /** The same command line with a higher limit, if the check reached a limit. */
   readonly tryLine: string | undefined;
   readonly document: CheckDocument;
-  /** Path of the page that shows what is wrong. */
+  /** The path of the HTML report. */
   readonly page?: string | undefined;
-  /** Folder with drawings of the anomalies. */
+  /** The directory that contains the anomaly diagrams. */
   readonly drawings?: string | undefined;
 }
 
-/** One of several histories that could not be read, or could not be judged as asked. */
+/** The failure to read or check one of several histories. */
 export interface Unread {
   readonly file: string;
   readonly error: UserError;
 }
 
-/** Checks one history, in the worker of `checker` or in a new one. Throws a `UserError` for what the user can mend. */
+/** Checks one history in the worker of `checker`, or in a new worker. Throws a `UserError` for invalid input. */
 export async function checkArgument(
   argument: string | undefined,
   { store, limits, typed = [], ...asked }: CheckOptions,
@@ -61,18 +61,18 @@ export async function checkArgument(
   return { located, job, checked, again, tryLine, document };
 }
 
-/** The path as it is shortest to type from the working directory. */
+/** Returns the path relative to the working directory if it is inside it. */
 export function shownPath(path: string): string {
   const short = relative(process.cwd(), path);
   return short === '' || short.startsWith('..') ? path : short;
 }
 
-/** More histories than this are checked several at a time. */
+/** Above this number of histories, they are checked in parallel. */
 const FEW = 4;
 
 /**
- * Finds and checks several histories and yields them in the order given. If one of several fails with a `UserError`,
- * it is yielded as `Unread` and the others are still judged; for a single one the error is thrown.
+ * Locates and checks histories, and yields the reports in argument order. With several histories, a `UserError` is
+ * yielded as a `FileFailure` and the remaining ones are still checked. With a single history, the error is thrown.
  */
 export async function* checkArguments(
   wanted: readonly (string | undefined)[],
@@ -81,7 +81,7 @@ export async function* checkArguments(
   const several = wanted.length > FEW;
   const { limits } = options;
   const { workers = availableParallelism() } = limits;
-  // The threads share either the histories or the keys of a single one.
+  // Parallelize either across histories or across the keys of one history, but not both.
   const each = several ? { ...limits, workers: 1 } : limits;
   const checkers = Array.from(
     { length: several ? workers : 1 },
@@ -100,14 +100,17 @@ export async function* checkArguments(
   }
 }
 
-/** The message with the file's path: many histories are called `history.edn` and differ only in their folders. */
+/**
+ * Adds the file's path to the message, because many histories are named `history.edn` and differ only in their
+ * directory.
+ */
 function namingFile(message: string, file: string): string {
   const name = basename(file);
   if (message.startsWith(name)) return `${shownPath(file)}${message.slice(name.length)}`;
   return message.includes(name) ? message : `${shownPath(file)}: ${message}`;
 }
 
-/** The flag that raises the limit that was reached. */
+/** Returns the flag that raises the limit that was reached. */
 function moreRoom(
   reason: Unknown['reason'],
   { path, request: { limits = {} } }: CheckJob,

@@ -1,4 +1,7 @@
-/** The JSON document about a judged history, and the errors for flags that do not fit the history. Pure. */
+/**
+ * Builds the JSON document for a checked history, and rejects flags that do not apply to it. This module performs no
+ * I/O.
+ */
 import { UserError } from '../../base/user-error.ts';
 import type { Verdict } from '../verdict.ts';
 import type { HistoryHeader } from '../../history/event.ts';
@@ -7,43 +10,43 @@ import type { CheckJob, Checked } from './checked.ts';
 
 export interface CheckDocument extends VerdictDocument {
   readonly file: string;
-  /** Threads that judged. */
+  /** The number of threads that took part in the check. */
   readonly workers: number;
   readonly notes: readonly string[];
   readonly files: Readonly<Record<string, string>>;
 }
 
-/** Throws a `UserError` for a flag that does not fit the history. `name`: what the message calls the history. */
+/** Throws a `UserError` if a flag does not apply to the history. `name` identifies the history in the message. */
 export function refuseIdle(job: CheckJob, checked: Checked, name: string): void {
   refuseMisfit(job, checked, name);
   refuseUnused(job, checked, name);
 }
 
-/** The named model lacks operations of the history. */
+/** Throws if the specified model does not support the history's operations. */
 function refuseMisfit({ model, request }: CheckJob, { verdict }: Checked, name: string): void {
   if (model === undefined || verdict.valid !== 'unknown' || verdict.reason !== 'not-applicable')
     return;
-  // With a named checker or algorithm, that may be what does not apply.
+  // If a checker or algorithm was specified, it may be the cause rather than the model.
   if (request.checkers !== undefined || (request.algorithm ?? 'auto') !== 'auto') return;
   throw new UserError(
-    `${name} cannot be judged with --model ${model}. ${verdict.why}`,
-    'Leave --model out, and it is chosen by the operations; or name one that knows them.',
+    `${name} cannot be checked with --model ${model}. ${verdict.why}`,
+    'Omit --model to infer the model from the operations, or specify a model that supports them.',
   );
 }
 
-/** A flag for transactions, but no transactions were judged: a pass would not answer what was asked. */
+/** Throws if a transaction flag was given but no transactions were checked, because a pass would be misleading. */
 function refuseUnused({ request }: CheckJob, { verdict }: Checked, name: string): void {
   if (verdict.valid === 'unknown' || verdict.consistency !== undefined) return;
   const { consistencyModels, keyAssumptions } = request;
   const flag = consistencyModels === undefined ? keyAssumptions?.[0] : 'consistency-models';
   if (flag === undefined) return;
   throw new UserError(
-    `${name} was not judged as transactions: --${flag} says nothing of it.`,
-    'Leave the flag out, or say what the operations are: --model list-append, --model rw-register.',
+    `${name} was not checked as a transactional history, so --${flag} does not apply.`,
+    'Omit the flag, or specify a transactional model: --model list-append or --model rw-register.',
   );
 }
 
-/** Notes on how the history was read, where a flag or a default decided. */
+/** Returns notes on the flags and defaults that affected how the history was interpreted. */
 export function choicesOf(
   { request, independent, initials }: CheckJob,
   { verdict, shown }: Checked,
@@ -56,21 +59,23 @@ export function choicesOf(
     isUntold(shown.header) &&
     (verdict.beganEmpty === true || blamesRegister(verdict, shown))
   )
-    notes.push('initial value: absent; if the keys began with another, say so with --init VALUE');
-  if (independent === 'no') notes.push('independent: no (values are taken as they stand)');
+    notes.push('initial value: absent; use --init VALUE if the keys had a different initial value');
+  if (independent === 'no') notes.push('independent: no (values are not split into key and value)');
   if (nilRead === 'unset')
-    notes.push('nil-read: unset (a read of nil says that there was nothing)');
+    notes.push('nil-read: unset (a read of nil means that the key was absent)');
   if (failedCas === 'observed')
-    notes.push('failed-cas: observed (a failed cas says that the value was another one)');
+    notes.push(
+      'failed-cas: observed (a failed cas means that the value differed from the expected one)',
+    );
   return notes;
 }
 
-/** Does nobody say with which values keys begin? Those of our own workloads begin empty. */
+/** Returns whether the initial value is unspecified. The keys of built-in workloads are known to start empty. */
 function isUntold({ initial, workload }: HistoryHeader): boolean {
   return initial === undefined && workload === undefined;
 }
 
-/** Is a key blamed for a value that may have been its initial one? */
+/** Returns whether an anomaly involves a value that may have been the key's initial value. */
 function blamesRegister(verdict: Verdict, { events }: Checked['shown']): boolean {
   if (verdict.valid !== false) return false;
   if (verdict.anomalies.some(({ type }) => type === 'garbage-read')) return true;
@@ -80,7 +85,7 @@ function blamesRegister(verdict: Verdict, { events }: Checked['shown']): boolean
   return events.some(({ f }) => f === 'read' || f === 'cas' || f === 'txn');
 }
 
-/** `files`: paths, by kind of file. */
+/** `files` maps each kind of file to its path. */
 export function documentOf(
   file: string,
   { verdict, notes, shown }: Checked,

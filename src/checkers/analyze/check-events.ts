@@ -1,4 +1,7 @@
-/** The general check of a file: for events as objects, with all checks and models, users' own included. */
+/**
+ * The general pipeline for checking a file. It represents events as objects and supports all checkers and models,
+ * including custom ones.
+ */
 import { checksOf } from '../check-names.ts';
 import { type CheckRequest, checkHistory, joinVerdicts } from '../check.ts';
 import type { CheckProgress } from '../linearizable.ts';
@@ -23,7 +26,7 @@ import { readingNotes, withoutOrder } from './reading-notes.ts';
 import { evidenceOf } from './verdict-document.ts';
 import { isPath, loadChecker, loadModel } from './user-modules.ts';
 
-/** Reads and judges the history. Throws a `UserError` for what the user can mend. */
+/** Reads and checks the history. Throws a `UserError` for invalid input. */
 export async function checkEvents(
   job: CheckJob,
   onProgress: (progress: CheckProgress) => void,
@@ -56,7 +59,9 @@ export async function checkEvents(
   };
 }
 
-/** The history in the form in which it is judged, with the settings of the check. Throws a `UserError`. */
+/**
+ * Reads and normalizes the history, and resolves the settings for the check. Throws a `UserError` for invalid input.
+ */
 export async function readToJudge(
   job: CheckJob,
   onRead?: ReadOptions['onRead'],
@@ -78,7 +83,7 @@ export async function readToJudge(
   const { history: alike, split } = meant;
   const { initial, initials, notes: taken } = beginningOf(job, alike, headed);
   const begun = initials === undefined ? alike : withInitials(alike, initials, model);
-  // A model named by flag replaces the checks that the tool's header would ask for.
+  // A model given by flag overrides the checkers implied by an external tool's header.
   const asked = model === undefined || headed ? begun : { ...begun, header: PLAIN };
   const named = headed || isOwn ? undefined : inPlainWords(asked, model);
   const history = named?.history ?? asked;
@@ -108,7 +113,7 @@ export async function readToJudge(
   };
 }
 
-/** With operations renamed to those that models know, and what there is to say of them. */
+/** Renames operations to the names that the models use, and returns notes about the changes. */
 export function inPlainWords(
   history: History,
   model?: string,
@@ -121,11 +126,11 @@ export function inPlainWords(
   };
 }
 
-/** Undefined: all names are known, or some have no known meaning. */
+/** Returns undefined if all names are already standard or if some name is unrecognized. */
 function knownNames(history: History, model = 'append-kv'): ReturnType<typeof withKnownNames> {
   const { events } = history;
   const isKnown = (f: string): boolean => KNOWN.has(f);
-  // Put, get and append on strings have a model of their own.
+  // Put, get and append on strings have a dedicated model.
   const texts =
     model === 'append-kv' &&
     events.every(
@@ -140,14 +145,14 @@ const ON_TEXTS = new Set(OPERATIONS.text);
 
 const PLAIN: HistoryHeader = { hermes: 1 };
 
-/** Number of successful reads of nil. */
+/** Counts the successful reads of nil. */
 function silentReads(events: readonly HistoryEvent[]): number {
   return events.filter((e) => e.type === 'ok' && e.f === 'read' && e.value === null).length;
 }
 
 /**
- * The model that the flag names, else the one in the history's header, else the one that fits the operations. None
- * where no wanted check uses a model. Only a flag can load a model from a file.
+ * Selects the model from the flag, the history's header or the operations, in that order. Returns no model if none of
+ * the requested checkers uses one. Only the flag can load a model from a file.
  */
 async function chooseModel(
   history: History,
@@ -164,15 +169,16 @@ async function chooseModel(
   if ('why' in inferred)
     throw new UserError(
       `${inferred.why}.`,
-      `${didYouMean(flag, inferred.candidates)}Choose one with --model: ${inferred.candidates.join(', ')}, or a file of yours: --model ./mine.ts.${inferred.odd === undefined ? '' : ` Or say what it is, as in --map ${shellWord(`write=${inferred.odd}`)}.`}`,
+      `${didYouMean(flag, inferred.candidates)}Choose a model with --model: ${inferred.candidates.join(', ')}, or a custom one such as --model ./mine.ts.${inferred.odd === undefined ? '' : ` Alternatively, map the operation to a known one, as in --map ${shellWord(`write=${inferred.odd}`)}.`}`,
     );
   const { model, how } = inferred;
   return { model, notes: how === 'named' ? [] : [`model: ${model} (${how})`] };
 }
 
 /**
- * Nobody said whether a queue keeps the order. If it does, it is valid either way; if elements come out that cannot,
- * it is invalid either way. Undefined: it is no queue, or the answer depends on it.
+ * Selects a model for a queue whose ordering is unspecified. A valid FIFO queue is valid under both models, and an
+ * invalid unordered queue is invalid under both. Returns undefined if the history is not of a queue or if the verdict
+ * depends on the model.
  */
 function queueModel(
   history: History,
@@ -188,7 +194,8 @@ function queueModel(
       .valid;
   const inOrder = judgedAs('queue');
   if (inOrder !== false) {
-    const how = inOrder === true ? 'it keeps the order, though nobody asked' : ORDER_UNKNOWN;
+    const how =
+      inOrder === true ? 'the history is FIFO, although no ordering was specified' : ORDER_UNKNOWN;
     return { model: 'queue', notes: [`model: queue (${how})`] };
   }
   return judgedAs('unordered-queue') === false
@@ -196,10 +203,10 @@ function queueModel(
     : undefined;
 }
 
-const ORDER_UNKNOWN = 'nobody said whether it keeps the order; --model unordered-queue if not';
+const ORDER_UNKNOWN = 'FIFO order is assumed; use --model unordered-queue otherwise';
 const BY_MODEL: readonly string[] = ['linearizable', 'elle'];
 
-/** The part of the history that a report shows: the operations that the verdict names, and the faults. */
+/** Returns the part of the history that a report shows: the faults and the operations that the verdict refers to. */
 function shownOf({ header, events, nemesis }: History, verdict: Verdict): History {
   const named = verdict.valid === false ? evidenceOf(verdict.anomalies, events) : [];
   return { header, events: named, nemesis };

@@ -1,4 +1,4 @@
-/** What ends a check from outside leaves a verdict behind: unknown, with the place that was too wide. */
+/** A check that is terminated must still return an unknown verdict that says where the search got stuck. */
 import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,7 +9,7 @@ import { random } from '../../base/random.ts';
 import { FileChecker, checkFile } from './check-in-worker.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'hermes-limits-'));
-/** A hundred clients that are never idle, few values: no search comes to its end. */
+/** A history with 100 busy clients and few distinct values, which no search can finish. */
 const wide = join(dir, 'wide.jsonl');
 const small = join(dir, 'small.jsonl');
 
@@ -20,7 +20,7 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
-/** A queue of few different elements, and thirty clients: which of them each took nobody can tell. */
+/** Generates a queue history with 30 clients and few distinct elements, so dequeues cannot be matched to enqueues. */
 function queueLines(events: number): string {
   const r = random('queue');
   const open = new Map<number, { readonly f: string; readonly value: number | null }>();
@@ -49,60 +49,62 @@ function queueLines(events: number): string {
 
 const endless = { limits: { steps: Number.MAX_SAFE_INTEGER, bytes: Number.MAX_SAFE_INTEGER } };
 
-test('no thread is left of a history that is searched in parts', { timeout: 180_000 }, async () => {
-  const path = join(dir, 'parts.jsonl');
-  writeHistory(path, { operations: 560_000, clients: 5, values: 3, lostPermille: 0, keys: 5e6 });
-  const threads: Worker[] = [];
-  const note = (thread: Worker): number => threads.push(thread);
-  process.on('worker', note);
-  const { verdict } = await checkFile(
-    { path, request: { algorithm: 'frontier' } },
-    { timeLimitS: undefined, memoryMb: undefined, workers: 2 },
-  ).finally(() => process.off('worker', note));
-  expect(verdict).toMatchObject({ valid: true, operations: 560_000 });
-  expect(threads.length).toBeGreaterThan(2);
-  await expect.poll(() => threads.filter(({ threadId }) => threadId !== -1).length).toBe(0);
-});
+test(
+  'leaves no threads running after checking a history in parts',
+  { timeout: 180_000 },
+  async () => {
+    const path = join(dir, 'parts.jsonl');
+    writeHistory(path, { operations: 560_000, clients: 5, values: 3, lostPermille: 0, keys: 5e6 });
+    const threads: Worker[] = [];
+    const note = (thread: Worker): number => threads.push(thread);
+    process.on('worker', note);
+    const { verdict } = await checkFile(
+      { path, request: { algorithm: 'frontier' } },
+      { timeLimitS: undefined, memoryMb: undefined, workers: 2 },
+    ).finally(() => process.off('worker', note));
+    expect(verdict).toMatchObject({ valid: true, operations: 560_000 });
+    expect(threads.length).toBeGreaterThan(2);
+    await expect.poll(() => threads.filter(({ threadId }) => threadId !== -1).length).toBe(0);
+  },
+);
 
-test('a damaged line is named even where memory does not last to it', async () => {
+test('reports a corrupt line even if memory runs out before reaching it', async () => {
   const path = join(dir, 'damaged.jsonl');
   writeHistory(path, { operations: 400_000, clients: 5, values: 0, lostPermille: 0, keys: 1 });
   appendFileSync(path, '{"process":\n');
   const { verdict } = await checkFile({ path, request: {} }, { timeLimitS: 60, memoryMb: 48 });
   expect(verdict).toMatchObject({
     reason: 'memory',
-    why: expect.stringContaining('Line 800002 is damaged'),
+    why: expect.stringContaining('Line 800002 is corrupt'),
   });
 });
 
-describe('a check that is too wide', () => {
-  test('is ended after its time, and names the operation that it did not pass', async () => {
+describe('a history with too much concurrency', () => {
+  test('stops at the time limit and reports the operation where the search got stuck', async () => {
     const began = performance.now();
     const limits = { timeLimitS: 8, memoryMb: undefined };
     const { verdict } = await checkFile({ path: wide, request: endless }, limits);
     expect(verdict).toMatchObject({
       valid: 'unknown',
       reason: 'time',
-      why: expect.stringMatching(/limit of 8 s\. At key 0 .* event \d+, where \d+ were open/),
+      why: expect.stringMatching(/limit of 8 s\. On key 0, .* event \d+, with \d+ concurrent/),
       detail: { key: 0, event: expect.any(Number), width: expect.any(Number) },
     });
-    // Ended, not waited for.
+    // The worker must be terminated rather than awaited.
     expect(performance.now() - began).toBeLessThan(60_000);
   });
 
-  test('of a history without keys is ended too', async () => {
+  test('stops at the time limit for a history without keys', async () => {
     const path = join(dir, 'queue.jsonl');
     writeFileSync(path, queueLines(20_000));
     const limits = { timeLimitS: 10, memoryMb: undefined };
     const { verdict } = await checkFile({ path, request: endless }, limits);
     expect(verdict).toMatchObject({ valid: 'unknown', reason: 'time' });
     if (verdict.valid !== 'unknown') return;
-    expect(verdict.why).toMatch(
-      / The search had not passed the operation of event \d+, where \d+ /,
-    );
+    expect(verdict.why).toMatch(/ The search was stuck at event \d+, with \d+ /);
   });
 
-  test('gives up at its number of steps, or of bytes, and names the operation', async () => {
+  test('stops at the step or memory limit and reports the operation', async () => {
     for (const [reason, limits] of [
       ['budget', { steps: 50_000 }],
       ['memory', { ...endless.limits, bytes: 1 << 18 }],
@@ -119,7 +121,7 @@ describe('a check that is too wide', () => {
     }
   });
 
-  test('that takes all of its heap is ended by itself; the next one is judged', async () => {
+  test('survives heap exhaustion and checks the next history', async () => {
     const checker = new FileChecker({ timeLimitS: 60, memoryMb: 24 });
     const request = { ...endless, algorithm: 'wgl' as const };
     const { verdict } = await checker.check({ path: wide, request });

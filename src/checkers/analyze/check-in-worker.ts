@@ -1,11 +1,12 @@
 /**
- * Checks a history off the recorder's thread, within limits of time and memory: a check that exceeds
- * them is ended, and the verdict is unknown. Only what a few steps decide is checked at once.
+ * Checks a history in a worker thread under time and memory limits. A check that exceeds a limit is terminated with an
+ * unknown verdict. Only small histories are checked in the calling thread.
  */
 import { statSync } from 'node:fs';
 import { availableParallelism, totalmem } from 'node:os';
 import { extname } from 'node:path';
 import { Worker } from 'node:worker_threads';
+import { plural } from '../../base/figures.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { CheckProgress } from '../linearizable.ts';
 import type { Invalid, Unknown } from '../verdict.ts';
@@ -16,33 +17,33 @@ import type { TeamNews } from './key-team.ts';
 import { isPath } from './user-modules.ts';
 
 export interface CheckLimits {
-  /** Wall-clock seconds; undefined: none. */
+  /** The wall-clock limit in seconds, or undefined for no limit. */
   readonly timeLimitS: number | undefined;
-  /** Further seconds for each gigabyte of the file. Default: 0. */
+  /** Additional seconds allowed per gigabyte of the file. Defaults to 0. */
   readonly secondsPerGb?: number | undefined;
   /** Called a few times a second with the progress of the check. */
   readonly onProgress?: ((progress: CheckProgress) => void) | undefined;
-  /** Megabytes of heap; undefined: Node's own limit. */
+  /** The heap limit in megabytes. Defaults to Node's limit. */
   readonly memoryMb: number | undefined;
-  /** Threads that judge the keys of one history, where that pays. Default: as many as there are cores. */
+  /** The maximum number of threads that check the keys of one history. Defaults to the number of cores. */
   readonly workers?: number | undefined;
 }
 
-/** Messages to the worker. */
+/** A message to the worker. */
 export type CheckTask =
-  /** `helpers`: how many further threads may help. */
+  /** `helpers` is the number of additional threads available. */
   | { readonly type: 'check'; readonly job: CheckJob; readonly helpers: number }
   | { readonly type: 'news'; readonly news: TeamNews };
 
-/** Messages from the worker. */
+/** A message from the worker. */
 export type CheckAnswer =
   | ({ readonly type: 'checked' } & Checked)
   | { readonly type: 'progress'; readonly progress: CheckProgress }
-  /** Asks for `count` threads to judge keys of `share`. */
+  /** Requests `count` helper threads to check the keys in `share`. */
   | { readonly type: 'help'; readonly share: KeyShare; readonly count: number }
   | { readonly type: 'refused'; readonly message: string; readonly hint: string | undefined };
 
-/** A check that broke is `unknown`; throws a `UserError` for what the user can mend (file, model). */
+/** Checks one file. A crashed check yields `unknown`, and an invalid file or model throws a `UserError`. */
 export async function checkFile(job: CheckJob, limits: CheckLimits): Promise<Checked> {
   const checker = new FileChecker(limits);
   try {
@@ -53,8 +54,8 @@ export async function checkFile(job: CheckJob, limits: CheckLimits): Promise<Che
 }
 
 /**
- * Checks one file after the other in one worker, which is replaced if it breaks or has to be ended. `soon`: small
- * files are checked without the worker, since starting it takes longer than the check. Default: true.
+ * Checks files sequentially in one worker, which is replaced if it crashes or is terminated. If `soon` is set (the
+ * default), small files are checked in the calling thread, because starting a worker takes longer than the check.
  */
 export class FileChecker {
   readonly #limits: CheckLimits;
@@ -67,7 +68,7 @@ export class FileChecker {
     this.#soon = soon;
   }
 
-  /** One call at a time. A check that broke is `unknown`; throws a `UserError` as `checkFile` does. */
+  /** Behaves like `checkFile`. Calls must not overlap. */
   async check(job: CheckJob): Promise<Checked> {
     const answer = this.#soon && isSmall(job) ? await checkHere(job) : undefined;
     return answer ?? this.#checkThere(job);
@@ -97,7 +98,7 @@ export class FileChecker {
           onProgress?.(reported);
           found = reported.found ?? found;
         } else if (message.type === 'help') {
-          // Each part of a large history asks anew.
+          // Each part of a large history requests its own helpers.
           void this.#endHelpers();
           this.#helpers = new KeyHelpers(message, this.#limits.memoryMb, (news) =>
             tell({ type: 'news', news }),
@@ -110,7 +111,12 @@ export class FileChecker {
       });
       worker.once('error', (error: NodeJS.ErrnoException) => resolve(broken(error, progress())));
       worker.once('exit', (code) =>
-        resolve(undecided('crashed-check', `The check ended without an answer (code ${code}).`)),
+        resolve(
+          undecided(
+            'crashed-check',
+            `The checker exited with code ${code} without returning a verdict.`,
+          ),
+        ),
       );
     });
     tell({ type: 'check', job, helpers: workers - 1 });
@@ -138,30 +144,33 @@ export class FileChecker {
   }
 }
 
-/** Memory for a check where no flag says otherwise: a quarter of the machine's. */
+/** The default memory limit for a check, which is a quarter of the machine's memory. */
 export const MEMORY_MB = Math.floor(totalmem() / 4 / 2 ** 20);
 
-/** Files up to this size, in bytes, are first tried without a worker. */
+/** Files up to this size, in bytes, are first checked without a worker. */
 const SMALL = 1 << 16;
-/** How many times smaller gzip makes a history, roughly. */
+/** The approximate gzip compression ratio of a history. */
 const PACKED = 8;
-/** Steps for each key in such a try: some hundredths of a second. */
+/** The step limit per key when checking without a worker. It corresponds to tens of milliseconds. */
 const FEW_STEPS = 30_000;
 
-/** Only built-in code may run in this thread: it counts its steps, while a user's code or pattern may never end. */
+/**
+ * Only built-in code may run in the calling thread. It obeys a step limit, whereas custom code or a custom pattern may
+ * never terminate.
+ */
 function isSmall({ path, model, ownCheckers = [], request }: CheckJob): boolean {
   if ((model !== undefined && isPath(model)) || ownCheckers.length > 0) return false;
   if (request.logPatterns !== undefined) return false;
   return sizeOf(path) <= SMALL;
 }
 
-/** Approximate size of the uncompressed text, in bytes. */
+/** Estimates the uncompressed size of the file in bytes. */
 function sizeOf(path: string): number {
   const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
   return size * (path.endsWith('.gz') ? PACKED : 1);
 }
 
-/** The limit of time for a file; undefined: none. */
+/** Returns the time limit for a file in seconds, or undefined if there is none. */
 export function secondsFor(
   path: string,
   { timeLimitS, secondsPerGb = 0 }: CheckLimits,
@@ -169,7 +178,7 @@ export function secondsFor(
   return timeLimitS && timeLimitS + Math.round((sizeOf(path) / 1e9) * secondsPerGb);
 }
 
-/** The result, if a few steps are enough for it. Undefined: the file needs a worker, with its limits. */
+/** Checks the file in the calling thread under a low step limit. Returns undefined if a worker is needed. */
 async function checkHere(job: CheckJob): Promise<Checked | undefined> {
   const { checkJob } = await import('./check-job.ts');
   const { request } = job;
@@ -195,38 +204,38 @@ function startWorker({ memoryMb }: CheckLimits): Worker {
 function tooLate(timeLimitS: number, progress: CheckProgress | undefined): Checked {
   return undecided(
     'time',
-    `The check hit its limit of ${timeLimitS} s.${placeText(progress)} Try a longer time limit, or a run with fewer clients per key (--keys).`,
+    `The check exceeded its time limit of ${timeLimitS} s.${placeText(progress)} Increase the limit, or run the test with fewer clients per key (--keys).`,
     placeOf(progress),
   );
 }
 
 function broken(error: NodeJS.ErrnoException, progress: CheckProgress | undefined): Checked {
   if (error.code !== 'ERR_WORKER_OUT_OF_MEMORY')
-    return undecided('crashed-check', `The check broke: ${error.message}`);
+    return undecided('crashed-check', `The checker crashed: ${error.message}`);
   const { read, oddLine } = progress ?? {};
   if (read !== undefined) {
     const cause =
       oddLine === undefined
         ? ''
-        : ` Line ${oddLine} is damaged or of a rare form, so all events were kept, at a kilobyte each.`;
+        : ` Line ${oddLine} is corrupt or in an unusual format, so all events were kept in memory at about 1 KB each.`;
     return undecided(
       'memory',
-      `The check ran out of memory after it had read ${Math.floor(100 * read)} % of the file.${cause}`,
+      `The check ran out of memory after reading ${Math.floor(100 * read)} % of the file.${cause}`,
     );
   }
   return undecided(
     'memory',
-    `The check ran out of memory.${placeText(progress)} Give it more, or use fewer clients per key (--keys).`,
+    `The check ran out of memory.${placeText(progress)} Increase the limit, or use fewer clients per key (--keys).`,
     placeOf(progress),
   );
 }
 
-/** Where the check was when it was ended, as a sentence with a space before it. */
+/** Describes where the search was when it was terminated, as a sentence with a leading space. */
 function placeText(progress: CheckProgress | undefined): string {
   if (progress?.event === undefined) return '';
   const { key, event, width } = progress;
-  const where = key === undefined ? 'The' : `At key ${key} the`;
-  return ` ${where} search had not passed the operation of event ${event}, where ${width} were open at once.`;
+  const where = key === undefined ? 'The' : `On key ${key}, the`;
+  return ` ${where} search was stuck at event ${event}, with ${plural(width, 'concurrent operation')}.`;
 }
 
 function placeOf(progress: CheckProgress | undefined): Partial<Unknown> {
@@ -242,7 +251,7 @@ function placeOf(progress: CheckProgress | undefined): Partial<Unknown> {
   };
 }
 
-/** The result of a check that was ended, and its number of threads. An anomaly found before stays the verdict. */
+/** Builds the result of a terminated check. If an anomaly had already been found, the verdict is still invalid. */
 function cutShort(
   { verdict, notes, shown }: Checked,
   found: Invalid | undefined,

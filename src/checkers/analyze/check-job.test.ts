@@ -13,7 +13,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(dir, { recursive: true }));
 
-/** The verdict on a file of these bytes, or what is wrong with it. */
+/** Returns the verdict for a file with these contents, or the error. */
 async function checked(bytes: Buffer | string, request = {}) {
   const path = join(dir, 'history');
   await writeFile(path, bytes);
@@ -23,7 +23,7 @@ async function checked(bytes: Buffer | string, request = {}) {
   });
 }
 
-describe('bytes that are no history', () => {
+describe('input that is not a history', () => {
   const BEGINNINGS = [
     '',
     '{"hermes":1}\n',
@@ -34,7 +34,7 @@ describe('bytes that are no history', () => {
     'INFO  jepsen.util - 3\t:invoke\t:read\tnil\n',
     '\u001f\u008b\u0008',
   ];
-  test('are refused with file and line, or nothing is said of them: never valid', async () => {
+  test('is rejected with its file and line or reported as unknown, but is never valid', async () => {
     let refused = 0;
     for (let i = 0; i < 400; i++) {
       const r = random(`garbage/${i}`);
@@ -44,7 +44,7 @@ describe('bytes that are no history', () => {
       if (answer instanceof UserError) {
         refused++;
         expect(answer.message).toMatch(
-          /^history, line \d+: |is no text|cannot be read|transactions|model/,
+          /^history, line \d+: |is a binary file|cannot be read|transactions|model/,
         );
       } else expect(answer.verdict.valid).not.toBe(true);
     }
@@ -52,9 +52,9 @@ describe('bytes that are no history', () => {
   });
 });
 
-describe('a history of more operations than are read as a whole', () => {
+describe('a history that is too large to load as objects', () => {
   const OPERATIONS = 110_000;
-  /** One client writes and reads in turns; the last read goes wrong where that is asked for. */
+  /** Generates alternating writes and reads by one client. If `stale` is set, the last read is stale. */
   const text = (stale: boolean): string => {
     const lines = ['{"hermes":1,"model":"register"}'];
     for (let i = 0; i < OPERATIONS; i++) {
@@ -70,7 +70,7 @@ describe('a history of more operations than are read as a whole', () => {
     return `${lines.join('\n')}\n`;
   };
 
-  test('is explained from the few that matter, read again', async () => {
+  test('is explained by rereading only the relevant operations', async () => {
     const answer = await checked(text(true));
     if (answer instanceof UserError || answer.verdict.valid !== false)
       throw new Error('not invalid');
@@ -83,13 +83,13 @@ describe('a history of more operations than are read as a whole', () => {
     expect(shown.events.at(-1)).toMatchObject({ f: 'read', type: 'ok', value: OPERATIONS - 42 });
   });
 
-  test('passes without being read again', async () => {
+  test('passes without being reread', async () => {
     const answer = await checked(text(false));
     expect(answer).toMatchObject({ verdict: { valid: true, operations: OPERATIONS, keys: 1 } });
   });
 });
 
-test('transactions are judged from columns, and what is wrong is shown with its events', async () => {
+test('checks transactions in columnar form and reports anomalies with their events', async () => {
   const lines = [
     { process: 0, type: 'invoke', f: 'txn', value: [['append', 1, 1]] },
     { process: 1, type: 'invoke', f: 'txn', value: [['r', 1, null]] },
@@ -100,5 +100,5 @@ test('transactions are judged from columns, and what is wrong is shown with its 
   if (answer instanceof UserError || answer.verdict.valid !== false) throw new Error('not invalid');
   expect(answer.verdict.anomalies.map(({ type }) => type)).toContain('G1a');
   expect(answer.shown.events).toHaveLength(4);
-  expect(answer.notes).toContain('model: list-append (by its operations)');
+  expect(answer.notes).toContain('model: list-append (inferred from the operations)');
 });

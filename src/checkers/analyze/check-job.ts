@@ -1,6 +1,6 @@
 /**
- * Checks one file. Most histories are valid, and little code is needed to see that. The code that explains anomalies
- * or judges other models is loaded only when it is needed.
+ * Checks one file. Most histories are valid and need little code, so the modules that explain anomalies or support
+ * other models are loaded lazily.
  */
 import { basename } from 'node:path';
 import type { CheckProgress } from '../linearizable.ts';
@@ -17,7 +17,7 @@ import { isPath } from './user-modules.ts';
 
 type OnProgress = (progress: CheckProgress) => void;
 
-/** Reads and judges the history; `helpers` are further threads. Throws a `UserError` for what the user can mend. */
+/** Reads and checks the history, using `helpers` as additional threads. Throws a `UserError` for invalid input. */
 export async function checkJob(
   job: CheckJob,
   onProgress: OnProgress = () => {},
@@ -31,8 +31,8 @@ export async function checkJob(
 }
 
 /**
- * Judges histories of registers and of transactions as columns, without an object for each event. Undefined: the
- * general check has to judge this history.
+ * Checks register and transaction histories in columnar form, without allocating an object per event. Returns undefined
+ * if the history needs the general pipeline.
  */
 async function checkFast(
   job: CheckJob,
@@ -73,7 +73,7 @@ async function checkTransactions(
   const named = verdict.valid === false ? verdict.anomalies : [];
   const wanted = new Set(named.flatMap((a) => [...a.operations, ...(a.optional ?? [])]));
   const events = wanted.size === 0 ? [] : await readEvents(path, wanted, { timedOut });
-  // The initial value may stand there in another form.
+  // The history may represent the initial value with a different type.
   const shown = { header: history.header, events, nemesis: history.nemesis };
   const { initial } = request;
   if (initial !== undefined && asIn(shown)(initial) !== initial) return undefined;

@@ -1,4 +1,4 @@
-/** A history that is judged in parts has the verdict that it has as a whole. */
+/** Checking a history in parts must give the same verdict as checking it whole. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,7 +13,10 @@ import { RegisterCheck } from './check-registers.ts';
 
 type Told = Pick<HistoryEvent, 'type' | 'f' | 'value'> & { readonly client: number };
 
-/** A write and a read that overlap, some thirty times; of an unsound key the last read saw what nobody wrote. */
+/**
+ * Generates about 30 pairs of an overlapping write and read. Unless `sound` is set, the last read returns a value that
+ * was never written.
+ */
 function story(r: Random, sound: boolean): Told[] {
   let now = 0;
   const told: Told[] = [];
@@ -31,7 +34,7 @@ function story(r: Random, sound: boolean): Told[] {
   return told;
 }
 
-/** Keys that come and go, five at a time, and one whose only operation lasts from the first event to the last. */
+/** Generates short-lived keys, five at a time, plus one key whose only operation spans the whole history. */
 function comingAndGoing(r: Random, events: number, sound: boolean): HistoryEvent[] {
   const made: HistoryEvent[] = [];
   const add = ({ client, ...event }: Told, key: number): void => {
@@ -95,7 +98,7 @@ test.each([
   expect(parted && wrong(parted)).toEqual(wrong(whole));
 });
 
-/** The check of a table of events, in parts. */
+/** Checks a table of events in parts. */
 async function inParts(name: string, rows: readonly string[]): Promise<Checked | undefined> {
   const path = join(dir, name);
   await writeFile(path, ['process,event,op,key,value,index', ...rows].join('\n'));
@@ -105,7 +108,9 @@ async function inParts(name: string, rows: readonly string[]): Promise<Checked |
   return rest && registers.finish(rest);
 }
 
-/** On each of 400 keys a thousand operations, the last of which sees what nobody wrote. */
+/**
+ * Generates 400 keys with 1,000 operations each. The last operation on each key reads a value that was never written.
+ */
 function allWrong(): string[] {
   return Array.from({ length: 400_000 }, (_, i) => {
     const call = `${i < 399_600 ? 'write' : 'read'},${i % 400},${i}`;
@@ -113,25 +118,25 @@ function allWrong(): string[] {
   });
 }
 
-test('where more is wrong than can be explained, the rest is left out and counted', async () => {
+test('skips and counts the remaining keys once there are too many anomalies to explain', async () => {
   const { verdict, notes } = (await inParts('wrong.csv', allWrong())) as Checked;
   expect(verdict).toMatchObject({ valid: false, keys: 400, operations: 400_000 });
   const anomalies = verdict.valid === false ? verdict.anomalies : [];
   expect(anomalies[0]?.why).toMatch(/returned 399600/);
   expect(notes).toContain(
-    `so much is wrong that the check left out ${400 - anomalies.length} keys`,
+    `skipped ${400 - anomalies.length} keys because too many anomalies had already been found`,
   );
 }, 120_000);
 
-test('a large history with too many events is refused', async () => {
+test('rejects a history that exceeds the event limit', async () => {
   const rows = [...allWrong(), `0,invoke,read,1,,${2 ** 31}`];
-  await expect(inParts('long.csv', rows)).rejects.toThrow(/up to 2,147,483,647/);
+  await expect(inParts('long.csv', rows)).rejects.toThrow(/above 2,147,483,647/);
 });
 
-/** Keys are written one after the other. Some of the first are read without an answer, the last ones with one. */
+/** Writes the keys in sequence. Some reads of the early keys have no result, whereas reads of the last keys do. */
 function answeredLate(): readonly (readonly [f: string, key: string, value: number | ''])[] {
   return Array.from({ length: 20_000 }, (_, i) => {
-    // Long names, so that the file has several blocks.
+    // Long key names make the file span several blocks.
     const key = `key-${i}`.padEnd(200, '-');
     const read = i % 1000 === 0 || i > 15_000;
     return [
@@ -156,7 +161,7 @@ const TABLES = {
 } as const;
 
 test.each(['operations', 'events'] as const)(
-  'reads without an answer say the same in all parts of a table of %s',
+  'interprets reads without a result consistently across all parts of a table of %s',
   async (rows) => {
     const path = join(dir, `${rows}.csv`);
     await writeFile(path, TABLES[rows]().join('\n'));

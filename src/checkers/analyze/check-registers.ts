@@ -1,6 +1,6 @@
 /**
- * Checks a history of registers as columns. A history that is too large to be judged at once is judged in parts, some
- * keys after the others; of these parts only sums are kept.
+ * Checks a register history in columnar form. A history that is too large to check at once is checked in parts, one
+ * group of keys at a time, and only a summary of each part is kept.
  */
 import { basename } from 'node:path';
 import { plural } from '../../base/figures.ts';
@@ -22,11 +22,11 @@ export class RegisterCheck implements Parts {
   readonly #job: CheckJob;
   readonly #onProgress: (progress: CheckProgress) => void;
   readonly #helpers: Helpers | undefined;
-  /** Sum of the parts so far; undefined: there was none. */
+  /** The combined summary of the parts checked so far. */
   #sum: KeySum | undefined;
   #ms = 0;
   #workers = 1;
-  /** Keys that were left out, since more is wrong already than can be explained. */
+  /** The number of keys skipped because there are already too many anomalies to explain. */
   #left = 0;
 
   constructor(
@@ -39,7 +39,7 @@ export class RegisterCheck implements Parts {
     this.#helpers = helpers;
   }
 
-  /** Judges the keys of one part. False: the general check has to judge the whole history. */
+  /** Checks the keys of one part. Returns false if the whole history needs the general pipeline. */
   async take(part: PackedHistory): Promise<boolean> {
     const sum = this.#sum;
     if (sum === undefined || explainable(sum.anomalies).length === sum.anomalies.length)
@@ -49,7 +49,10 @@ export class RegisterCheck implements Parts {
     return true;
   }
 
-  /** Judges the rest, or all if there were no parts. Undefined: the general check has to judge the history. */
+  /**
+   * Checks the remaining keys, or all keys if the history was not split. Returns undefined if it needs the general
+   * pipeline.
+   */
   async finish(rest: PackedHistory): Promise<Checked | undefined> {
     const told = await this.#judge(rest, this.#sum !== undefined);
     if (told === undefined || this.#sum === undefined) return undefined;
@@ -79,7 +82,7 @@ export class RegisterCheck implements Parts {
       ...readingNotes(split, this.#ask(history).nilRead, nils, chosenNil),
       ...((model ?? header.model) === undefined ? [modelNote(modelOf(history))] : []),
       ...(this.#left > 0
-        ? [`so much is wrong that the check left out ${plural(this.#left, 'key')}`]
+        ? [`skipped ${plural(this.#left, 'key')} because too many anomalies had already been found`]
         : []),
     ];
   }
@@ -119,7 +122,7 @@ export class RegisterCheck implements Parts {
   }
 }
 
-/** The note on a model that nobody named. */
+/** Returns the note for a model that was inferred rather than specified. */
 export function modelNote(model: string): string {
-  return `model: ${model} (by its operations)`;
+  return `model: ${model} (inferred from the operations)`;
 }

@@ -1,6 +1,6 @@
 /**
- * Entry of the worker that checks a history: reads the file, so that what is judged is what was
- * written, and answers with the verdict.
+ * The entry point of the checker worker. It reads the history from disk, so that the verdict applies to what was
+ * actually stored.
  */
 import { parentPort } from 'node:worker_threads';
 import { UserError } from '../../base/user-error.ts';
@@ -13,14 +13,14 @@ import type { Helpers, TeamNews } from './key-team.ts';
 const PROGRESS_MS = 100;
 
 const post = (answer: CheckAnswer): void => parentPort?.postMessage(answer);
-/** Takes the news of the threads that help. */
+/** The current handler for messages from helper threads. */
 let hear: (news: TeamNews) => void = () => {};
 parentPort?.on('message', (task: CheckTask) => {
   if (task.type === 'news') hear(task.news);
   else void answerTo(task.job, helpersOf(task.helpers));
 });
 
-/** Any error but a `UserError` ends the worker. */
+/** Any error other than a `UserError` terminates the worker. */
 async function answerTo(job: CheckJob, helpers: Helpers): Promise<void> {
   try {
     post({ type: 'checked', ...(await checkJob(job, reporter(), helpers)) });
@@ -30,7 +30,7 @@ async function answerTo(job: CheckJob, helpers: Helpers): Promise<void> {
   }
 }
 
-/** The threads that help. The thread that started this worker also starts and ends them, and passes on their news. */
+/** Returns a proxy for the helper threads. The parent thread starts and stops them and forwards their messages. */
 function helpersOf(count: number): Helpers {
   return {
     count,
@@ -41,7 +41,7 @@ function helpersOf(count: number): Helpers {
   };
 }
 
-/** Reports at most ten times a second, but an anomaly at once. */
+/** Throttles progress reports to ten per second, but reports an anomaly immediately. */
 function reporter(): (progress: CheckProgress) => void {
   let last = 0;
   return (progress) => {

@@ -1,4 +1,4 @@
-/** What a check is asked, and what it answers. */
+/** The input and result types of a file check. */
 import type { CheckRequest } from '../check.ts';
 import type { Verdict } from '../verdict.ts';
 import type { History } from '../../history/event.ts';
@@ -9,24 +9,30 @@ import type { TimedOut } from '../../history/timed-out.ts';
 
 export interface CheckJob {
   readonly path: string;
-  /** Without functions: it is copied to the worker. */
+  /** The request must not contain functions, because it is cloned into the worker. */
   readonly request: Omit<CheckRequest, 'model' | 'onProgress'> & {
-    /** Regular expressions. No line in the nodes' logs beside the history may match one. */
+    /** Regular expressions that must not match any line of the node logs stored with the history. */
     readonly logPatterns?: readonly string[] | undefined;
   };
-  /** Paths of users' checkers; they judge beside the built-in checks. */
+  /** The paths of custom checkers, which run in addition to the built-in ones. */
   readonly ownCheckers?: readonly string[] | undefined;
-  /** Neither the linearization nor planted violations are asked for. */
+  /** Whether to skip building a linearization and running the self-check. */
   readonly verdictOnly?: boolean | undefined;
-  /** Are keys in the values of the operations (`[key value]`)? Default: by their shape, in foreign files. */
+  /**
+   * Whether operation values are `[key value]` tuples. For external files, this is inferred from their shape by
+   * default.
+   */
   readonly independent?: Independent | undefined;
-  /** The file is a table: which column is what. */
+  /** The mapping from operation fields to the file's columns. */
   readonly map?: ColumnMap | undefined;
-  /** Keys that begin with values of their own. */
+  /** The initial values of individual keys. */
   readonly initials?: Initials | undefined;
-  /** What a failure by time-out says. Default: that it failed. */
+  /** How to interpret an operation that failed with a timeout. By default, it counts as failed. */
   readonly timedOut?: TimedOut | undefined;
-  /** A built-in model, or the path of a file with one. Default: the history's, else by its operations. */
+  /**
+   * The name of a built-in model or the path of a custom one. Defaults to the model in the history's header, or else is
+   * inferred from the operations.
+   */
   readonly model?: string | undefined;
 }
 
@@ -34,8 +40,11 @@ export interface Checked {
   readonly verdict: Verdict;
   /** Notes on how the file was read and how the model was chosen. */
   readonly notes: readonly string[];
-  /** That of a queue, which took a search to choose: whoever reads the history again names it. */
+  /**
+   * The queue model that was selected. Selecting it requires a search, so callers that reread the history pass it back
+   * in.
+   */
   readonly queueModel?: string | undefined;
-  /** The part of the history that a report of the verdict shows. */
+  /** The part of the history that the report shows. */
   readonly shown: History;
 }

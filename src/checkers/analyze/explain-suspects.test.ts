@@ -1,4 +1,4 @@
-/** What is wrong is explained from the keys that are wrong alone, in the words of a check that looks at everything. */
+/** Explaining anomalies from the invalid keys alone must give the same text as checking the whole history. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,7 +13,7 @@ import { checkJob } from './check-job.ts';
 const dir = mkdtempSync(join(tmpdir(), 'hermes-explain-'));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
-/** Keys side by side in time. */
+/** Generates a history in which the operations on different keys are interleaved. */
 function eventsOf(seed: string, keys: number): HistoryEvent[] {
   const r = random(seed);
   const waiting = Array.from({ length: keys }, (_, key) =>
@@ -61,7 +61,7 @@ test.each(['jsonl', 'edn'] as const)('%s', async (format) => {
   expect(seen.several).toBeGreaterThan(10);
 });
 
-test('a value that only a failed write could have left is named as that', async () => {
+test('attributes a value to the failed write that must have produced it', async () => {
   const path = join(dir, 'failed.edn');
   const lines = ['0 :invoke 8', '0 :fail 8', '1 :invoke nil', '1 :ok 8'].map((line, i) => {
     const [process, type, value] = line.split(' ');

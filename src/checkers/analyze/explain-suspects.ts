@@ -1,6 +1,7 @@
 /**
- * Explains why a history that was judged as columns is invalid. The operations that the verdict names (all of a wrong
- * key's, or, if there are very many, those that matter) are read again as objects and judged with full evidence.
+ * Explains why a history that was checked in columnar form is invalid. The operations that the verdict refers to are
+ * reread as objects and checked again with full evidence. These are all operations on an invalid key, or only the
+ * relevant ones if there are very many.
  */
 import { type CheckRequest, checkHistory } from '../check.ts';
 import type { Anomaly, Invalid } from '../verdict.ts';
@@ -18,9 +19,9 @@ import { explainable } from './explainable.ts';
 import { withStates } from './possible-states.ts';
 
 /**
- * The verdict, with explanations for the anomalies that this second check finds too, and the events to show.
- * Undefined: the second check saw all operations of a blamed key and found nothing wrong, so the general check has to
- * judge the history.
+ * Returns the verdict with explanations for the anomalies that the second check reproduces, and the events to display.
+ * Returns undefined if the second check saw all operations of an invalid key and found no anomaly. The history then
+ * needs the general pipeline.
  */
 export async function explainSuspects(
   { path, map, timedOut }: Pick<CheckJob, 'path' | 'map' | 'timedOut'>,
@@ -38,7 +39,7 @@ export async function explainSuspects(
   const { initial } = request;
   const ask =
     headed || initial === undefined ? request : { ...request, initial: asIn(history)(initial) };
-  // These are no registers as they stand there, or may be none.
+  // The values may not be plain registers, so leave the decision to the general pipeline.
   if (showsLists(history.events) || withoutVersions(history) !== undefined) return undefined;
   const judged = checkHistory(history, { ...ask, checkers: ['linearizable'] });
   const again = withStates(judged, history, ask);
@@ -52,13 +53,13 @@ export async function explainSuspects(
     return { ...found, detail: { ...found.detail, of: anomaly.detail?.['of'] } };
   });
   const shown = { ...history, events: evidenceOf(anomalies, history.events) };
-  // Another form of the same text may stand elsewhere, and a word may stand for nil.
+  // The same string may occur elsewhere in another normalization form, and a marker string may stand for nil.
   if (shown.events.some(({ value }) => hasOtherForm(value))) return undefined;
   if (!headed && withoutAbsenceWords(history) !== undefined) return undefined;
   return { verdict: { ...verdict, anomalies }, shown };
 }
 
-/** Events of another tool, with the values and names that they had as columns. */
+/** Normalizes the values and operation names of external events in the same way as the columnar reader. */
 function asJudged(given: History, { model }: CheckRequest): History {
   const { history } = inOneForm(given, false);
   return model === 'append-kv'

@@ -1,9 +1,9 @@
-/** How much of what is wrong with a large history is explained: each operation that is read again takes a kilobyte. */
+/** The maximum number of operations to reread for explanations. Each one takes about 1 KB of memory. */
 import type { Anomaly } from '../verdict.ts';
 
 const NAMED_MAX = 250_000;
 
-/** The first anomalies, at least one, as long as they name few enough operations together. */
+/** Returns the longest prefix of the anomalies that stays within the operation limit, but at least one anomaly. */
 export function explainable(anomalies: readonly Anomaly[]): readonly Anomaly[] {
   let named = 0;
   return anomalies.filter(({ operations, optional = [] }, i) => {

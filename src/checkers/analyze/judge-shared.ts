@@ -1,8 +1,8 @@
-/** Judges one of the keys that threads share. */
+/** Checks one key from the work queue that the threads share. */
 import { type KeyOutcome, judgeBySearch } from '../judge-columns.ts';
 import { type KeyShare, columnsOf, countJudged, leaveWord } from './key-share.ts';
 
-/** `thread` writes down its place in `share`, so that others see how far it has come. */
+/** Publishes the position of `thread` in `share` during the search, so that other threads can report its progress. */
 export function judgeShared(share: KeyShare, task: number, thread: number): KeyOutcome {
   leaveWord(share, thread, task);
   const ask = { ...share.ask, plant: share.plant[task] === 1 };

@@ -1,4 +1,4 @@
-/** Threads that help a worker to check a history. The thread that started the worker starts and ends them. */
+/** Manages the helper threads of a checker worker. They are started and stopped by the worker's parent thread. */
 import { extname } from 'node:path';
 import { Worker, type WorkerOptions } from 'node:worker_threads';
 import type { CheckProgress } from '../linearizable.ts';
@@ -10,7 +10,7 @@ export class KeyHelpers {
   readonly #share: KeyShare;
   readonly #workers: readonly Worker[];
 
-  /** Starts `count` threads on the keys of `share`; their news go to `onNews`. */
+  /** Starts `count` threads on the keys in `share` and passes their messages to `onMessage`. */
   constructor(
     { share, count }: { readonly share: KeyShare; readonly count: number },
     memoryMb: number | undefined,
@@ -27,7 +27,7 @@ export class KeyHelpers {
         onNews(lossOf(thread, error));
       });
       worker.once('exit', (code) =>
-        onNews(lossOf(thread, new Error(`it ended with code ${code}`))),
+        onNews(lossOf(thread, new Error(`it exited with code ${code}`))),
       );
       worker.postMessage({ share, thread } satisfies KeyWork);
       return worker;
@@ -38,7 +38,7 @@ export class KeyHelpers {
     return this.#workers.length;
   }
 
-  /** Progress of all threads, that of the worker included. */
+  /** Returns the combined progress of all threads, including the worker. */
   progress(): CheckProgress {
     return progressOf(this.#share);
   }
@@ -49,7 +49,7 @@ export class KeyHelpers {
   }
 }
 
-/** Options for a worker with a limited heap. */
+/** Returns worker options with the given heap limit. */
 export function withHeap(memoryMb: number | undefined): WorkerOptions {
   return memoryMb === undefined ? {} : { resourceLimits: { maxOldGenerationSizeMb: memoryMb } };
 }
@@ -57,6 +57,6 @@ export function withHeap(memoryMb: number | undefined): WorkerOptions {
 function lossOf(thread: number, error: NodeJS.ErrnoException): TeamNews {
   if (error.code === 'ERR_WORKER_OUT_OF_MEMORY')
     return { type: 'lost', thread, reason: 'memory', why: 'the search ran out of memory.' };
-  const why = `the thread that searched it broke: ${error.message}.`;
+  const why = `the search thread crashed: ${error.message}.`;
   return { type: 'lost', thread, reason: 'crashed-check', why };
 }

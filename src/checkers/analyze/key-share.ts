@@ -1,6 +1,6 @@
 /**
- * Keys that still have to be searched, in memory that threads share, so that nothing is copied. A counter gives each
- * thread its next batch. Each thread writes down its place, which others can read even after it was ended.
+ * A work queue of keys that need a search, held in shared memory to avoid copying. Threads claim batches with an atomic
+ * counter. Each thread publishes its position, which stays readable after the thread is terminated.
  */
 import { type Columns, type PerOperation, partOf } from '../columns.ts';
 import type { ColumnsAsk } from '../judge-columns.ts';
@@ -9,26 +9,29 @@ import type { Reached } from '../linearizability/wgl.ts';
 import type { PackedKey } from '../packed-columns.ts';
 
 /**
- * Plain data and shared memory: a message carries it to a thread. It holds the columns of all tasks (a task is one
- * key), one after the other.
+ * The queue contains only plain data and shared memory, so it can be posted to a thread. A task is one key, and the
+ * columns of all tasks are concatenated.
  */
 export interface KeyShare extends PerOperation {
-  /** Event number of each operation. */
+  /** The event index of each operation. */
   readonly event: Int32Array;
-  /** For each task: the end of its operations, the number of its values, and whether to plant violations. */
+  /** Each task has an end offset (`ends`), a number of distinct values (`sizes`) and a self-check flag (`plant`). */
   readonly ends: Int32Array;
   readonly sizes: Int32Array;
-  /** 0 for all once a key was found invalid. */
+  /** The self-check flags are all cleared once any key is found invalid. */
   readonly plant: Uint8Array;
   readonly keys: readonly PackedKey['key'][];
-  /** For each batch: the end of its tasks. */
+  /** The end offset of each batch in the task list. */
   readonly batches: Int32Array;
-  /** Number of the next batch, and number of tasks judged. */
+  /** The index of the next batch, followed by the number of completed tasks. */
   readonly counters: Int32Array;
-  /** For each thread: its task + 1 (0: none), the row that its search is at, and the operations open there. */
+  /**
+   * Three integers per thread: its task index plus one (0 if idle), the row that its search has reached, and the number
+   * of concurrent operations there.
+   */
   readonly places: Int32Array;
   readonly ask: ColumnsAsk;
-  /** Number of keys in the history, and of those judged before the rest was shared. */
+  /** The total number of keys, and the number checked before the rest were shared. */
   readonly of: number;
   readonly done: number;
 }
@@ -37,11 +40,14 @@ export interface SharedKey extends Pick<PackedKey, 'key' | 'columns'> {
   readonly plant: boolean;
 }
 
-/** Operations in a batch. Small histories have smaller batches, so that each thread gets this many. */
+/**
+ * The number of operations per batch. Small histories use smaller batches, so that each thread gets
+ * `MIN_BATCHES_PER_THREAD` of them.
+ */
 const BATCH = 2000;
 const BATCHES = 8;
 
-/** Lays out the keys in the order given. */
+/** Copies the keys into shared memory in the given order. */
 export function shareKeys(
   keys: readonly SharedKey[],
   event: Int32Array,
@@ -91,7 +97,7 @@ function batchesOf(keys: readonly SharedKey[], size: number): Int32Array {
   return Int32Array.from(ends);
 }
 
-/** The tasks of the next batch, which nobody else gets; none: all are taken. */
+/** Atomically claims the next batch and returns its tasks, or an empty array if none remain. */
 export function takeBatch({ counters, batches }: KeyShare): number[] {
   const batch = Atomics.add(counters, 0, 1);
   const end = batches[batch];
@@ -100,7 +106,7 @@ export function takeBatch({ counters, batches }: KeyShare): number[] {
   return Array.from({ length: end - from }, (_, i) => from + i);
 }
 
-/** One task's columns, without a copy. Values have no names here. */
+/** Returns a view of one task's columns. The view has value IDs but not the values themselves. */
 export function columnsOf(share: KeyShare, task: number): Columns {
   const [from, end] = [startOf(share, task), share.ends[task] as number];
   return {
@@ -119,7 +125,7 @@ export function countJudged({ counters }: KeyShare): void {
   Atomics.add(counters, 1, 1);
 }
 
-/** Writes down which task a thread is at, and how far it has come; without a task: that it has none. */
+/** Publishes a thread's current task and position. Omitting `task` marks the thread as idle. */
 export function leaveWord(
   { places }: KeyShare,
   thread: number,
@@ -129,7 +135,7 @@ export function leaveWord(
   places.set([task + 1, at, width], 3 * thread);
 }
 
-/** The place that a thread wrote down last; undefined: it has no task. */
+/** Returns the position that a thread last published, or undefined if it is idle. */
 export function placeOf(
   { places }: KeyShare,
   thread: number,
@@ -139,7 +145,7 @@ export function placeOf(
   return { task: task - 1, reached: at < 0 ? undefined : { at, width } };
 }
 
-/** Progress of the whole check. Its place is that of the thread with the earliest task. */
+/** Returns the overall progress, using the position of the thread with the earliest task. */
 export function progressOf(share: KeyShare): CheckProgress {
   const threads = [...Array(share.places.length / 3).keys()];
   const [place] = threads

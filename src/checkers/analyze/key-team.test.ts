@@ -1,4 +1,7 @@
-/** Several threads say what one says; one that is lost costs no more than the key it was at. */
+/**
+ * Multiple threads must give the same verdict as one, and a crashed thread may only affect the key that it was
+ * checking.
+ */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -18,7 +21,7 @@ import { judgeShared } from './judge-shared.ts';
 import { type KeyShare, leaveWord, placeOf, progressOf, takeBatch } from './key-share.ts';
 import { type Helpers, type TeamNews, judgeKeys } from './key-team.ts';
 
-/** Keys one after the other in time; of unsound ones the last may be invalid. */
+/** Generates a history whose keys are used sequentially. Unless `sound` is set, the last ones may be invalid. */
 function packed(seed: string, keys: number, sound = true): PackedHistory {
   const r = random(seed);
   const events: HistoryEvent[] = [];
@@ -33,11 +36,11 @@ function packed(seed: string, keys: number, sound = true): PackedHistory {
       });
   const lines = [{ hermes: 1, initial: null }, ...events].map((line) => JSON.stringify(line));
   const history = packText(`${lines.join('\n')}\n`);
-  if (history === undefined) throw new Error('not packed');
+  if (history === undefined) throw new Error('the columnar reader declined');
   return history;
 }
 
-/** Operations that columns have room for. */
+/** Generates operations that the columnar format supports. */
 function keyEvents(r: Random, sound: boolean): HistoryEvent[] {
   for (;;) {
     const events = randomEvents(r, registerFamily(3), { operationsMax: 12, sound });
@@ -46,7 +49,7 @@ function keyEvents(r: Random, sound: boolean): HistoryEvent[] {
   }
 }
 
-/** Helpers in this thread: each batch is taken by the next of them, in turns with whoever asked. */
+/** Simulates helpers in the current thread. They take batches in turn with the requesting thread. */
 function helpersHere(
   count: number,
   spoil?: (share: KeyShare, thread: number) => TeamNews,
@@ -69,14 +72,14 @@ function helpersHere(
   };
 }
 
-test('several threads say what one says, in the same words', async () => {
+test('gives the same verdict and explanation with several threads as with one', async () => {
   const seen = { valid: 0, invalid: 0, shared: 0 };
   for (let i = 0; i < 300; i++) {
     const history = packed(`team/${i}`, 2 + (i % 7), i % 2 === 0);
     const alone = checkPacked(history, {});
     const check = packedCheck(history, {});
     if (check === undefined) throw new Error('not for columns');
-    // Not one at a time: the searches of one history are shared before the next begins.
+    // The loop is sequential because one history's searches must finish before the next history starts.
     const threads = await judgeKeys(check, helpersHere(3), 0);
     expect(check.verdict()).toEqual(alone);
     if (threads > 1) seen.shared++;
@@ -88,7 +91,7 @@ test('several threads say what one says, in the same words', async () => {
   expect(seen.invalid).toBeGreaterThan(20);
 });
 
-describe('a thread that is lost', () => {
+describe('a crashed helper thread', () => {
   const lost = (thread: number): TeamNews => ({
     type: 'lost',
     thread,
@@ -96,7 +99,7 @@ describe('a thread that is lost', () => {
     why: 'the search ran out of memory.',
   });
 
-  test('before it began costs nothing', async () => {
+  test('has no effect if it had not started a key', async () => {
     for (let i = 0; i < 40; i++) {
       const history = packed(`lost/${i}`, 6);
       const check = packedCheck(history, {});
@@ -106,7 +109,7 @@ describe('a thread that is lost', () => {
     }
   });
 
-  test('in the midst of a key leaves that key unknown, with where it was', async () => {
+  test('leaves its current key unknown and reports its position', async () => {
     let unknown = 0;
     for (let i = 0; i < 200; i++) {
       const history = packed(`midst/${i}`, 6);
@@ -138,7 +141,7 @@ describe('a thread that is lost', () => {
   });
 });
 
-describe('threads of their own', () => {
+describe('real worker threads', () => {
   const dir = mkdtempSync(join(tmpdir(), 'hermes-team-'));
   const file = (name: string): string => join(dir, `${name}.jsonl`);
   const shape: Shape = { operations: 18_000, clients: 160, values: 5, lostPermille: 0, keys: 8 };
@@ -146,7 +149,7 @@ describe('threads of their own', () => {
   beforeAll(() => {
     writeHistory(file('valid'), shape);
     const text = readFileSync(file('valid'), 'utf8');
-    // The last answer to a read becomes a value that nobody wrote.
+    // Replace the result of the last read with a value that was never written.
     const at = text.lastIndexOf('"type":"ok","f":"read"');
     const end = text.indexOf('\n', at);
     const line = text.slice(at, end).replace(/"value":\d+/, '"value":77');
@@ -162,7 +165,7 @@ describe('threads of their own', () => {
     );
 
   test.each(['valid', 'invalid'])(
-    'judge a history that is %s as one does',
+    'check a history that is %s with the same result as one thread',
     async (name) => {
       const [one, three] = [await checked(name, 1), await checked(name, 3)];
       expect(one.verdict).toMatchObject({ valid: name === 'valid', keys: 8, workers: 1 });
@@ -176,7 +179,7 @@ describe('threads of their own', () => {
     90_000,
   );
 
-  test('are ended with the check, which tells how far they had come', async () => {
+  test('are terminated with the check, which reports their progress', async () => {
     const limits = { steps: Number.MAX_SAFE_INTEGER, bytes: Number.MAX_SAFE_INTEGER };
     const { verdict } = await checkFile(
       { path: file('wide'), request: { limits } },
@@ -190,8 +193,8 @@ describe('threads of their own', () => {
     });
   });
 
-  test('that are ended leave what was found: invalid, and how far they had come', async () => {
-    // The keys that nothing comes to an end on, and one more that is wrong beyond doubt.
+  test('preserve an invalid verdict and their progress when terminated', async () => {
+    // Add one clearly invalid key to the keys whose search never finishes.
     const wrong = ['invoke', 'ok'].map((type, i) =>
       JSON.stringify({ process: 9999, type, f: 'read', key: 'x', value: i === 0 ? null : 77 }),
     );
@@ -204,24 +207,24 @@ describe('threads of their own', () => {
       { timeLimitS: 4, memoryMb: undefined, workers: 2 },
     );
     expect(verdict).toMatchObject({ valid: false, anomalies: [{ key: 'x', operations: [0] }] });
-    expect(notes.join('\n')).toMatch(/limit of 4 s\. At key \d/);
+    expect(notes.join('\n')).toMatch(/limit of 4 s\. On key \d/);
   });
 
-  test('that break are lost with the key they were at, and the others do the rest', async () => {
+  test('lose only their current key when they crash, and the others finish the rest', async () => {
     const history = packed('breaks', 6);
     const check = packedCheck(history, { algorithm: 'frontier' });
     if (check === undefined) throw new Error('not for columns');
     const news: TeamNews[] = [];
     let helpers: KeyHelpers | undefined;
     const start: Helpers['start'] = (share, count, onNews) => {
-      // What it is given makes no sense to it.
+      // Give the helper malformed data so that it crashes.
       const broken = { ...share, f: null } as unknown as KeyShare;
       const hear = (each: TeamNews): void => {
         news.push(each);
         onNews(each);
       };
       helpers = new KeyHelpers({ share: broken, count }, undefined, hear);
-      // The one that asks is slow, so that there is something left to take.
+      // Delay the requesting thread so that work remains for the helper.
       for (let i = 0; i < 1000 && share.places[3] === 0; i++) Atomics.wait(share.places, 3, 0, 10);
     };
     await judgeKeys(check, { count: 1, start }, 0);
@@ -232,7 +235,7 @@ describe('threads of their own', () => {
     expect(check.verdict()).toMatchObject({
       valid: 'unknown',
       reason: 'crashed-check',
-      why: expect.stringMatching(/^Key \d: the thread that searched it broke: /),
+      why: expect.stringMatching(/^Key \d: the search thread crashed: /),
       detail: { decided: 5 },
     });
   });

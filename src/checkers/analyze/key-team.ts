@@ -1,7 +1,7 @@
 /**
- * Judges the keys of one history that need a search, in several threads where that pays. This thread begins alone.
- * Once it has worked for a while, and the rest would take as long, the rest is shared. Each key is judged as it would
- * be alone, so the verdict does not depend on the number of threads.
+ * Checks the keys of one history that need a search, using several threads when that is worthwhile. The calling thread
+ * starts alone, and shares the remaining keys once both the elapsed and the estimated remaining time exceed a
+ * threshold. Keys are checked independently, so the verdict does not depend on the number of threads.
  */
 import { capital } from '../../base/figures.ts';
 import { setImmediate } from 'node:timers/promises';
@@ -13,15 +13,15 @@ import { keyName } from '../undecided.ts';
 import { judgeShared } from './judge-shared.ts';
 import { type KeyShare, leaveWord, placeOf, shareKeys, takeBatch } from './key-share.ts';
 
-/** News from a thread that helps. */
+/** A message from a helper thread. */
 export type TeamNews =
   | {
       readonly type: 'outcomes';
       readonly outcomes: readonly { readonly task: number; readonly outcome: KeyOutcome }[];
     }
-  /** The thread found no further batch. */
+  /** The thread found no more batches. */
   | { readonly type: 'idle'; readonly thread: number }
-  /** The thread broke or ran out of memory while it judged a key. */
+  /** The thread crashed or ran out of memory while checking a key. */
   | {
       readonly type: 'lost';
       readonly thread: number;
@@ -30,16 +30,19 @@ export type TeamNews =
     };
 
 export interface Helpers {
-  /** The most that can be started. */
+  /** The maximum number of threads that can be started. */
   readonly count: number;
-  /** Starts `count` threads, numbered from 1. The last news of each is `idle` or `lost`. */
+  /** Starts `count` threads, numbered from 1. The last message from each is `idle` or `lost`. */
   start(share: KeyShare, count: number, onNews: (news: TeamNews) => void): void;
 }
 
-/** Keys are shared if the search took this long and will take as long again, in ms: starting a thread takes 50. */
+/**
+ * Keys are shared once the elapsed and the estimated remaining time both exceed this many milliseconds. Starting a
+ * thread takes about 50 ms.
+ */
 const WORTH_MS = 100;
 
-/** Judges all keys, by zones where these decide, else by a search. Returns the number of threads. */
+/** Checks all keys, using zones where they apply and a search otherwise. Returns the number of threads used. */
 export async function judgeKeys(
   check: PackedCheck,
   helpers?: Helpers,
@@ -55,12 +58,14 @@ export async function judgeKeys(
 
 class KeyTeam {
   readonly #check: PackedCheck;
-  /** Largest first. Task 0 is the first of those that were shared. */
+  /** The keys in descending order of size. Task 0 is the first key that was shared. */
   readonly #keys: readonly number[];
   readonly #helpers: Helpers;
   readonly #worthMs: number;
   readonly #began = performance.now();
-  /** Number of keys begun before the rest was shared; operations in these, and in the keys after them. */
+  /**
+   * The number of keys started before sharing, followed by the operation counts of the started and the remaining keys.
+   */
   #begun = 0;
   #behind = 0;
   #before: number;
@@ -92,7 +97,7 @@ class KeyTeam {
     return this.#share === undefined ? 1 : this.#judgeShared(this.#share);
   }
 
-  /** Shares what is left, if that pays. */
+  /** Shares the remaining keys if that is worthwhile. */
   #shareRest(): void {
     const took = performance.now() - this.#began;
     const left = (took / this.#behind) * this.#before;
@@ -122,11 +127,12 @@ class KeyTeam {
     const threads = 1 + this.#working.size;
     for (let tasks = takeBatch(share); tasks.length > 0; tasks = takeBatch(share)) {
       for (const task of tasks) this.#take(share, task, judgeShared(share, task, 0));
-      // The news of the other threads arrive between batches.
+      // Yield so that messages from the other threads are delivered.
       await setImmediate();
     }
     await this.#allIdle.promise;
-    // Keys that a lost thread had taken and not begun, and keys that ran out of memory while the threads shared it.
+    // Retry the keys that a crashed thread had claimed but not started, and those that ran out of memory while the
+    // limit was divided among threads.
     for (const task of this.#missing) {
       const key = this.#keyOf(task);
       this.#check.take(key, this.#check.search(key));
@@ -151,7 +157,7 @@ class KeyTeam {
     if (outcome.answer.type === 'invalid') share.plant.fill(0);
   }
 
-  /** The key at which a thread was when it was ended is not tried again. */
+  /** Records the key that a crashed thread was checking as unknown, without retrying it. */
   #lose(share: KeyShare, lost: Extract<TeamNews, { readonly type: 'lost' }>): void {
     const place = placeOf(share, lost.thread);
     if (place === undefined) return;

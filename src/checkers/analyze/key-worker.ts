@@ -1,10 +1,12 @@
-/** Entry of a thread that judges shared keys: batch by batch, until all are taken; answers with each outcome. */
+/**
+ * The entry point of a helper thread. It claims batches of keys until none remain, and posts the outcome for each key.
+ */
 import { parentPort } from 'node:worker_threads';
 import { judgeShared } from './judge-shared.ts';
 import { type KeyShare, takeBatch } from './key-share.ts';
 import type { TeamNews } from './key-team.ts';
 
-/** `thread`: its number among the threads. */
+/** The message that starts a helper. `thread` is its thread number. */
 export interface KeyWork {
   readonly share: KeyShare;
   readonly thread: number;

@@ -1,4 +1,4 @@
-/** The logs that the nodes of a run left beside its history. */
+/** Reads and checks the node logs stored with a history. */
 import { readFile, readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { NodeLog } from '../properties/log-patterns.ts';
@@ -6,7 +6,7 @@ import type { Verdict } from '../verdict.ts';
 import { runFolder } from '../../history/store.ts';
 import { logVerdicts, patternsOf } from './log-patterns.ts';
 
-/** The verdict on the nodes' logs beside a history; none where no patterns are given. */
+/** Returns the verdict on the logs, or an empty array if there are no patterns. */
 export async function judgeNodeLogs(
   history: string,
   texts: readonly string[] | undefined,
@@ -15,7 +15,7 @@ export async function judgeNodeLogs(
   return patterns.length === 0 ? [] : logVerdicts(await readNodeLogs(history), patterns);
 }
 
-/** One for each `nodes/*.log` beside the history; none outside a run's folder. */
+/** Reads each `nodes/*.log` file next to the history. There are none outside a run directory. */
 async function readNodeLogs(history: string): Promise<NodeLog[]> {
   const { nodes } = runFolder(dirname(history));
   const names = await readdir(nodes).catch(() => []);

@@ -1,12 +1,12 @@
-/** Says of an operation that no order explains what the object can have held by then. */
+/** Adds to an anomaly the states that the object could have been in when the offending operation ran. */
 import { callsOf } from '../properties/judge-property.ts';
 import type { Anomaly, Verdict } from '../verdict.ts';
 import { type Judgement, walkAnomaly } from '../walk-anomaly.ts';
 import type { History } from '../../history/event.ts';
 
-/** In larger histories it would take too long. */
+/** Computing the states takes too long for histories with more events than this. */
 const EVENTS_MAX = 5000;
-/** More are no help. */
+/** Listing more states than this does not help the reader. */
 const STATES_MAX = 4;
 
 export function withStates(verdict: Verdict, history: History, judgement: Judgement): Verdict {
@@ -14,17 +14,20 @@ export function withStates(verdict: Verdict, history: History, judgement: Judgem
   const { all } = callsOf(history);
   const isLock = all.every(({ invoke: { f } }) => f === 'acquire' || f === 'release');
   const anomalies = verdict.anomalies.map((anomaly): Anomaly => {
-    // Other sentences name the operations that contradict each other.
-    if (!anomaly.why.includes('can be put in an order, but none')) return anomaly;
+    // The other explanations already name the conflicting operations.
+    if (!anomaly.why.includes('but there is no order in which')) return anomaly;
     const tried = walkAnomaly(anomaly, all, judgement)?.tried ?? [];
     const states = [...new Set(tried.map(({ state }) => state))];
     return states.length === 0 || states.length > STATES_MAX
       ? anomaly
-      : { ...anomaly, why: `${anomaly.why} All of them leave ${shown(states, isLock)}.` };
+      : {
+          ...anomaly,
+          why: `${anomaly.why} Every linearization up to that point leaves ${shown(states, isLock)}.`,
+        };
   });
   return { ...verdict, anomalies };
 }
 
 function shown(states: readonly string[], isLock: boolean): string {
-  return isLock ? `the lock ${states[0] === 'true' ? 'taken' : 'free'}` : states.join(' or ');
+  return isLock ? `the lock ${states[0] === 'true' ? 'held' : 'free'}` : states.join(' or ');
 }

@@ -1,8 +1,11 @@
-/** Notes beside a verdict, and the part of a verdict that is not passed on. */
+/** Builds the notes that accompany a verdict, and strips the parts of a verdict that are too large to return. */
 import { plural } from '../../base/figures.ts';
 import type { Verdict } from '../verdict.ts';
 
-/** Notes on how the history was read, where there was a choice. `chosen`: by how the others answer. */
+/**
+ * Returns notes on the choices made in interpreting the history. `inferred` means that the nil-read mode was inferred
+ * from the other reads.
+ */
 export function readingNotes(
   split: boolean,
   nilRead: 'any' | 'unset',
@@ -14,16 +17,16 @@ export function readingNotes(
   const many = nils > 1;
   if (nilRead === 'any' && nils > 0)
     notes.push(
-      `nil-read: any (${plural(nils, 'read')} of nil ${many ? 'say' : 'says'} nothing); --nil-read unset takes them at their word`,
+      `nil-read: any (${plural(nils, 'read')} of nil ${many ? 'are' : 'is'} ignored); use --nil-read unset to treat nil as an absent key`,
     );
   if (nilRead === 'unset' && chosen && nils > 0)
     notes.push(
-      `nil-read: unset (${plural(nils, 'read')} without an answer ${many ? 'say' : 'says'} that nothing was there); --nil-read any if ${many ? 'they say' : 'it says'} nothing`,
+      `nil-read: unset (${plural(nils, 'read')} without a result ${many ? 'mean' : 'means'} that the key was absent); use --nil-read any to ignore ${many ? 'them' : 'it'}`,
     );
   return notes;
 }
 
-/** The verdict without its order of all operations, which is as long as the history. */
+/** Removes the linearization or serial order from a verdict, because it is as long as the history. */
 export function withoutOrder(full: Verdict): Verdict {
   if (full.valid !== true) return full;
   const { linearization: _, serialOrder: __, ...rest } = full;

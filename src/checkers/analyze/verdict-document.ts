@@ -1,9 +1,9 @@
-/** The part that `results.json` and the output of `hermes check --json` have in common. */
+/** Defines the fields that `results.json` and the output of `hermes check --json` have in common. */
 import { given } from '../../base/given.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Anomaly, Unknown, Valid, Verdict } from '../verdict.ts';
 
-/** What every JSON document about a history says of its verdict. */
+/** The verdict fields of every JSON document about a history. */
 export interface VerdictDocument {
   readonly valid: Verdict['valid'];
   readonly anomalies: readonly Anomaly[];
@@ -13,19 +13,19 @@ export interface VerdictDocument {
   readonly keys: number;
   readonly checker: string;
   readonly checkMs: number | null;
-  /** Invalid: the operations that suffice to show it, with their outcomes. */
+  /** For an invalid history, the operations that demonstrate the violation, with their outcomes. */
   readonly evidence: readonly HistoryEvent[];
   readonly power?: Valid['power'];
   readonly weak?: boolean;
-  /** Transactions: which consistency models were asked for, which are refuted. */
+  /** For transactions, the consistency models that were requested and those that are refuted. */
   readonly consistency?: Verdict['consistency'];
-  /** The result of each property (`set`, `counter`, …), with its numbers. */
+  /** The result of each property (`set`, `counter`, …), with its statistics. */
   readonly properties?: Verdict['properties'];
-  /** True: nothing but properties was judged. */
+  /** Set if only properties were checked. */
   readonly onlyProperties?: true;
 }
 
-/** The part of the document that the verdict gives. The caller adds the evidence, which needs the history. */
+/** Returns the fields that derive from the verdict. The caller adds the evidence, which needs the history. */
 export function verdictPart(verdict: Verdict): Omit<VerdictDocument, 'evidence'> {
   const { valid, checker, operations, keys, checkMs } = verdict;
   const { consistency, properties, onlyProperties } = verdict;
@@ -42,7 +42,7 @@ export function verdictPart(verdict: Verdict): Omit<VerdictDocument, 'evidence'>
   };
 }
 
-/** The operations that the anomalies name: their invocations and completions, in order. */
+/** Returns the invocations and completions of the operations that the anomalies refer to, in order. */
 export function evidenceOf(
   anomalies: readonly Anomaly[],
   events: readonly HistoryEvent[],

@@ -1,6 +1,6 @@
 /**
- * The transactions that touched a few keys, decoded from the columns again. The code that checks evidence uses this,
- * since it must not rely on inferred edges or orders.
+ * An index of the transactions that touched a few keys, decoded directly from the columns. Evidence is verified against
+ * it, because verification must not rely on inferred edges or version orders.
  */
 import { firstWhere } from '../../base/first-where.ts';
 import type { Value } from '../../base/operation.ts';
@@ -9,25 +9,25 @@ import { FAIL, OK, READ, type Txns, UNKNOWN, listOf } from '../../history/column
 
 export type Name = number | string;
 
-/** A micro-operation as histories write it; reads without a known answer are left out. */
+/** A micro-operation in the form that histories use. Reads with an unknown result are omitted. */
 export interface Micro {
   readonly read: boolean;
   readonly key: Name;
-  /** Read of a list: the list. */
+  /** The value, which is the whole list for a list read. */
   readonly value: Value;
 }
 
 export interface Recorded {
-  /** Event numbers; −1: never completed. */
+  /** The event indices of the invocation and completion. `completed` is −1 if it never completed. */
   readonly invoked: number;
   readonly completed: number;
   readonly end: 'ok' | 'fail' | 'info';
-  /** Number of its process. */
+  /** The ID of the transaction's process. */
   readonly lane: number;
   readonly micros: readonly Micro[];
 }
 
-/** Equal values have equal texts. */
+/** Returns a canonical string for a value. */
 export function text(value: Value | undefined): string {
   return JSON.stringify(value ?? null);
 }
@@ -40,7 +40,7 @@ export class Book {
   readonly #lists = new Map<Name, readonly (readonly Value[])[]>();
   readonly #longest = new Map<Name, readonly (readonly Value[])[]>();
 
-  /** Takes one pass over the history. `keys`: the keys that will be asked about. */
+  /** Builds the index in one pass over the history. `keys` lists the keys that will be queried. */
   constructor(txns: Txns, keys: Iterable<Name>) {
     this.kind = txns.kind;
     this.#txns = txns;
@@ -58,26 +58,28 @@ export class Book {
       if (those !== undefined) this.#touching.set(txns.keyNames[k] as Name, those);
   }
 
-  /** The transaction that was invoked with that event. */
+  /** Returns the transaction whose invocation has the given event index. */
   at(event: number): Recorded | undefined {
     const { invoked, n } = this.#txns;
     const t = firstWhere(n, (i) => (invoked[i] as number) >= event);
     return invoked[t] === event ? this.#txn(t) : undefined;
   }
 
-  /** All transactions that touched the key, in the order of completion. */
+  /** Returns all transactions that touched the key, in completion order. */
   touching(key: Name): readonly Recorded[] {
     return this.#touching.get(key) ?? [];
   }
 
-  /** All reads of a list by committed transactions. */
+  /** Returns all reads of a list by committed transactions. */
   lists(key: Name): readonly (readonly Value[])[] {
     return within(this.#lists, key, () =>
       this.touching(key).flatMap((txn) => reads(txn, key).map(elements)),
     );
   }
 
-  /** The longest of these lists; more than one where lists of the same length contradict each other. */
+  /**
+   * Returns the longest lists read from the key. There are several only if lists of equal length contradict each other.
+   */
   longest(key: Name): readonly (readonly Value[])[] {
     return within(this.#longest, key, () => {
       const lists = this.lists(key);
@@ -121,33 +123,33 @@ export class Book {
   }
 }
 
-/** What a committed transaction read of a key, in order. */
+/** Returns the values that a committed transaction read from a key, in order. */
 export function reads({ end, micros }: Recorded, key: Name): Value[] {
   if (end !== 'ok') return [];
   return micros.filter((each) => each.read && each.key === key).map(({ value }) => value);
 }
 
-/** What a transaction wrote or appended to a key, in order. */
+/** Returns the values that a transaction wrote or appended to a key, in order. */
 export function writes({ micros }: Recorded, key: Name): Value[] {
   return micros.filter((each) => !each.read && each.key === key).map(({ value }) => value);
 }
 
-/** Did it write the value to the key? */
+/** Returns whether the transaction wrote the value to the key. */
 export function wrote(txn: Recorded, key: Name, value: Value | undefined): boolean {
   return writes(txn, key).some((each) => text(each) === text(value));
 }
 
-/** The elements of a list that was read. */
+/** Returns the elements of a list that was read. */
 export function elements(value: Value): readonly Value[] {
   return Array.isArray(value) ? (value as readonly Value[]) : [];
 }
 
-/** Index of a value in a list, or −1. */
+/** Returns the index of a value in a list, or −1. */
 export function placeOf(list: readonly Value[], value: Value | undefined): number {
   return list.findIndex((each) => text(each) === text(value));
 }
 
-/** Is `list` a prefix of `of`? */
+/** Returns whether `list` is a prefix of `of`. */
 export function begins(list: readonly Value[], of: readonly Value[]): boolean {
   return list.length <= of.length && list.every((each, i) => text(each) === text(of[i]));
 }

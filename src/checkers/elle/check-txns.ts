@@ -1,4 +1,4 @@
-/** Checks a history of transactions that was read straight into columns, without an object per event. */
+/** Checks a transactional history that was read directly into columns, without an object per event. */
 import type { HistoryHeader } from '../../history/event.ts';
 import type { Txns } from '../../history/columnar/txns.ts';
 import { USUAL_CHECKS, checksOf } from '../check-names.ts';
@@ -7,7 +7,7 @@ import type { Verdict } from '../verdict.ts';
 import { judgeTxns } from './judge-transactions.ts';
 import { modelsAsked } from './models.ts';
 
-/** The verdict; undefined: a check was asked for that only `checkHistory` can make. */
+/** Returns the verdict, or undefined if a requested checker is only available through `checkHistory`. */
 export function checkTxns(
   txns: Txns,
   header: HistoryHeader,

@@ -1,25 +1,25 @@
 /**
- * Strongly connected components (Tarjan 1972), without recursion and over flat arrays.
+ * Finds strongly connected components (Tarjan 1972) iteratively, over flat arrays.
  *
- * The inferred edges of the whole graph are stored in compressed sparse rows. Real time is not stored as edges but by
- * barriers: a completed transaction leads to the barrier that closed next; a barrier leads to the next barrier and to
- * the transactions invoked after it closed, which have consecutive numbers. So there is a path through barriers if
- * and only if one transaction had completed before the other was invoked.
+ * The inferred edges are stored in compressed sparse row form. Real-time order is represented by barriers instead of
+ * edges. A completed transaction points to the next barrier to close, and a barrier points to the next barrier and to
+ * the consecutively numbered transactions invoked after it closed. A path through barriers therefore exists if and only
+ * if one transaction completed before the other was invoked.
  */
 import type { Edges } from './edges.ts';
 import { minusOnes } from '../../base/int-list.ts';
 import type { Txns } from '../../history/columnar/txns.ts';
 
-/** Edges sorted by their source. */
+/** The edges of a graph, sorted by source node. */
 export interface Rows {
   readonly nodes: number;
-  /** Index of the first edge of each node; the last entry is the number of edges. */
+  /** The index of each node's first edge, followed by the total number of edges. */
   readonly start: Int32Array;
   readonly to: Int32Array;
   readonly kind: Uint8Array;
 }
 
-/** Sorts the edges by one counting sort. */
+/** Sorts the edges by source with a counting sort. */
 export function rowsOf({ nodes, n, from, to, kind }: Edges): Rows {
   const start = new Int32Array(nodes + 1);
   for (let e = 0; e < n; e++) (start[(from[e] as number) + 1] as number)++;
@@ -37,22 +37,22 @@ export function rowsOf({ nodes, n, from, to, kind }: Edges): Rows {
   return { nodes, start, to: sortedTo, kind: sortedKind };
 }
 
-/** Result of one walk over the whole graph. Barriers are numbered after the hubs. */
+/** The result of one traversal of the whole graph. Barriers are numbered after the hubs. */
 export interface Walked {
-  /** Components of more than one node. */
+  /** The components with more than one node. */
   readonly large: readonly Int32Array[];
-  /** All nodes; in topological order where there is no large component. */
+  /** All nodes, in topological order if the graph is acyclic. */
   readonly order: Int32Array;
 }
 
-/** The large components and an order of the whole graph. */
+/** Returns the nontrivial components of the whole graph and an order of its nodes. */
 export function walkGraph(txns: Txns, rows: Rows): Walked {
   const { n, barrierOf, barrierFirst } = txns;
   const { nodes, start, to } = rows;
   const barriers = barrierFirst.length;
   const all = nodes + barriers;
   const found: Int32Array[] = [];
-  const index = new Int32Array(all); // 0: not seen yet
+  const index = new Int32Array(all); // 0 means that the node has not been visited.
   const low = new Int32Array(all);
   const at = new Int32Array(all);
   const stack = new Int32Array(all);
@@ -81,7 +81,7 @@ export function walkGraph(txns: Txns, rows: Rows): Walked {
         const j = x - nodes;
         if (p === 0) y = j + 1 < barriers ? x + 1 : (barrierFirst[j] as number);
         else {
-          // The last barrier has no next one, so its transactions begin one step earlier.
+          // The last barrier has no successor, so its transactions start one step earlier.
           const t = (barrierFirst[j] as number) + p - (j + 1 < barriers ? 1 : 0);
           if (t < (j + 1 < barriers ? (barrierFirst[j + 1] as number) : n)) y = t;
         }
@@ -102,7 +102,7 @@ export function walkGraph(txns: Txns, rows: Rows): Walked {
         let from = stacked;
         do from--;
         while (stack[from] !== x);
-        // A negative index says that the node's component is complete.
+        // A negative index marks a node whose component is complete.
         for (let i = from; i < stacked; i++) {
           index[stack[i] as number] = -1;
           order[--placed] = stack[i] as number;
@@ -119,15 +119,15 @@ export function walkGraph(txns: Txns, rows: Rows): Walked {
   return { large: found, order };
 }
 
-/** Components of a small graph: the component of each node, and their number. */
+/** The component of each node in a small graph, and the number of components. */
 export interface Components {
   readonly of: Int32Array;
   readonly count: number;
 }
 
 /**
- * Components over the edges of a mask. `within`: the components of a wider mask, if they are known; edges between
- * them are skipped, and a node that is alone in one stays alone.
+ * Finds the components of the subgraph with the edge kinds in `mask`. If the components for a wider mask are passed as
+ * `within`, edges between them and singleton components are skipped.
  */
 export function components(rows: Rows, mask: number, within?: Components): Components {
   const { nodes, start, to, kind } = rows;

@@ -1,48 +1,51 @@
 /**
- * Public or generated histories for which our anomalies differ from those that Elle lists, with the reason. The
- * verdicts agree unless `valid` is given. A file is named by the end of its path.
+ * Lists the public and generated histories, by path suffix, for which our anomalies differ from Elle's, and the
+ * reasons. The verdicts agree unless `valid` is given.
  */
 
 export interface ElleDeviation {
   readonly file: string;
-  /** Types that Elle lists and we do not, and types that we list and Elle does not. */
+  /** The anomaly types that only Elle reports, followed by those that only hermes reports. */
   readonly missing?: readonly string[];
   readonly extra?: readonly string[];
   readonly why: string;
-  /** Our verdict, where it differs. */
+  /** Our verdict, if it differs from Elle's. */
   readonly valid?: boolean;
 }
 
-const ODD =
-  'A read is no prefix of the longest list: from a key with such reads we infer nothing of appends that the longest read does not hold, nor that somebody did not see what stands in the list that it read; Elle does, and calls what follows G0 or G-single. incompatible-order refutes the same models but read-uncommitted.';
-const MORE =
-  'A cycle of another component, or one that is not implied by those Elle shows: its search shows one cycle of a component.';
-const IMPLIED =
-  'Elle also lists a class that is implied by another one of the same component, and so is no news.';
+const DIVERGENT_READ =
+  'A read is not a prefix of the longest list. For such a key, hermes infers nothing about appends that the longest read lacks, and infers no anti-dependency on an element that the reader observed. Elle does both, and reports the resulting cycles as G0 or G-single. incompatible-order violates the same models, except for read-uncommitted.';
+const ADDITIONAL_CYCLE =
+  'The cycle is in another component, or is not implied by those that Elle reports, because Elle reports one cycle per component.';
+const IMPLIED = 'Elle also lists a class that another class in the same component implies.';
 const DUPLICATE =
-  'A list that was read ends with the second copy of an element. Elle takes it for the version that ends with the first, and so says that its reader did not see what follows there, which it did.';
+  'A read ends with the second copy of an element. Elle treats it as the version that ends with the first copy, and wrongly concludes that the reader missed the elements in between.';
 
 export const ELLE_DEVIATIONS: readonly ElleDeviation[] = [
   {
     file: 'la-si-nocheck-c10-n500.edn.gz',
     missing: ['G-single-item', 'G0'],
     extra: ['G2-item', 'G2-item-realtime'],
-    why: `${ODD} Without those edges the cycles that are left have two rw edges.`,
+    why: `${DIVERGENT_READ} Without those edges the remaining cycles have two rw edges.`,
   },
-  { file: 'la-stale-snapshot-n60.edn', missing: ['G-single-item', 'G0'], why: ODD },
-  { file: 'list-append/tiny-033.edn', missing: ['G0'], why: ODD },
-  { file: 'list-append/tiny-096.edn', missing: ['G-single-item-realtime', 'G2-item'], why: ODD },
-  { file: 'list-append/tiny-108.edn', missing: ['G-single-item', 'G0'], why: ODD },
+  { file: 'la-stale-snapshot-n60.edn', missing: ['G-single-item', 'G0'], why: DIVERGENT_READ },
+  { file: 'list-append/tiny-033.edn', missing: ['G0'], why: DIVERGENT_READ },
+  {
+    file: 'list-append/tiny-096.edn',
+    missing: ['G-single-item-realtime', 'G2-item'],
+    why: DIVERGENT_READ,
+  },
+  { file: 'list-append/tiny-108.edn', missing: ['G-single-item', 'G0'], why: DIVERGENT_READ },
   { file: 'la-ru-c10-n500.edn.gz', missing: ['G-nonadjacent-item'], why: IMPLIED },
   { file: 'list-append/tiny-099.edn', missing: ['G-nonadjacent-item'], why: IMPLIED },
   { file: 'la-dup-append-n60.edn', missing: ['G-single-item'], why: DUPLICATE },
   { file: 'list-append/tiny-051.edn', missing: ['G-single-item'], why: DUPLICATE },
-  { file: 'la-reorder-n800.edn.gz', extra: ['G-single-item'], why: MORE },
-  { file: 'rw-ru-c10-n500.edn.gz', extra: ['G-single-item'], why: MORE },
-  { file: 'list-append/tiny-003.edn', extra: ['G-single-item-realtime'], why: MORE },
-  { file: 'list-append/tiny-048.edn', extra: ['G-single-item'], why: MORE },
-  { file: 'rw-register/tiny-060.edn', extra: ['G-single-item'], why: MORE },
-  { file: 'list-append/tiny-102.edn', extra: ['G-single-item'], why: MORE },
+  { file: 'la-reorder-n800.edn.gz', extra: ['G-single-item'], why: ADDITIONAL_CYCLE },
+  { file: 'rw-ru-c10-n500.edn.gz', extra: ['G-single-item'], why: ADDITIONAL_CYCLE },
+  { file: 'list-append/tiny-003.edn', extra: ['G-single-item-realtime'], why: ADDITIONAL_CYCLE },
+  { file: 'list-append/tiny-048.edn', extra: ['G-single-item'], why: ADDITIONAL_CYCLE },
+  { file: 'rw-register/tiny-060.edn', extra: ['G-single-item'], why: ADDITIONAL_CYCLE },
+  { file: 'list-append/tiny-102.edn', extra: ['G-single-item'], why: ADDITIONAL_CYCLE },
   {
     file: 'public/elle/huge-scc.edn.gz',
     missing: ['G2-item-realtime'],
@@ -53,7 +56,7 @@ export const ELLE_DEVIATIONS: readonly ElleDeviation[] = [
     file: 'public/elle-cli/elle-rw-register.edn',
     extra: ['garbage-read'],
     valid: false,
-    why: 'A read of a value that nobody wrote: garbage-read, at which Elle does not look in registers.',
+    why: 'A read returns a value that was never written (garbage-read), which Elle does not check for registers.',
   },
   ...[
     'stale-read-n800.edn.gz',
@@ -64,23 +67,23 @@ export const ELLE_DEVIATIONS: readonly ElleDeviation[] = [
     file: `rw-register/rw-${name}`,
     extra: ['no-serial-order'],
     valid: false,
-    why: 'Elle finds nothing, since the order of versions is not known. The store that made it has the bug in its name, and three to five of its transactions have no serial order that keeps real time, by trying all.',
+    why: 'Elle finds no anomaly because the version order is unknown. The generating store has the bug in the file name, and exhaustive search shows that three to five of its transactions have no serial order that respects real time.',
   })),
 ];
 
 export interface AssumptionDeviation {
   readonly file: string;
-  /** The assumption, as the manifest names it. */
+  /** The key assumption, as named in the manifest. */
   readonly under: string;
-  /** Our verdict. */
+  /** The verdict of hermes. */
   readonly valid: boolean;
   readonly why: string;
 }
 
 const NO_CYCLE =
-  'Elle reports cyclic-versions. No two versions of a key each were seen or written by somebody who completed before somebody of the other began (the test looks at every pair), and without such a pair the relation is an interval order, which has no cycle.';
+  'Elle reports cyclic-versions. However, no two versions of a key each precede the other in real time (the test checks every pair). Without such a pair, the relation is an interval order, which is acyclic.';
 
-/** Histories for which the verdict under an assumption about keys differs from Elle's. */
+/** The histories for which our verdict under a key assumption differs from Elle's. */
 export const ASSUMPTION_DEVIATIONS: readonly AssumptionDeviation[] = [
   ...['rw-strict-c20-n2k', 'rw-lost-append-n800'].map((name) => ({
     file: `${name}.edn.gz`,

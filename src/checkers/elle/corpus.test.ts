@@ -1,8 +1,7 @@
 /**
- * Histories of transactions with Elle's verdicts, where they are at hand: `HERMES_CORPUS` names the
- * folder, else `../shared/corpus/checkers` beside the checkout. Verdict and types of anomalies are those
- * of the manifest, save the deviations that are listed with their reasons; weaker models too, and
- * assumptions about keys.
+ * Checks transactional histories against Elle's verdicts, if they are available in `HERMES_CORPUS` or in
+ * `../shared/corpus/checkers`. The verdicts and anomaly types must match the manifest, including for weaker models and
+ * key assumptions, except for the listed deviations.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -32,7 +31,7 @@ interface Entry {
 const manifest = join(corpus, 'manifest.json');
 const all = existsSync(manifest) ? (JSON.parse(readFileSync(manifest, 'utf8')) as Entry[]) : [];
 const entries = all.filter(({ model }) => TXN_KINDS.includes(model));
-/** What Elle says of its own search, not of the history. */
+/** Matches the entries in Elle's output that describe its search rather than the history. */
 const ABOUT_SEARCH = /timeout|cycle-exists|empty-transaction-graph/;
 
 async function columns({ file, model }: Entry): Promise<Txns> {
@@ -41,7 +40,7 @@ async function columns({ file, model }: Entry): Promise<Txns> {
 }
 
 describe.skipIf(entries.length === 0)(
-  `corpus of transactions (none at ${corpus} otherwise)`,
+  `transaction corpus (skipped if ${corpus} is missing)`,
   () => {
     test.each(entries.map((entry) => [entry.file, entry] as const))('%s', async (_, entry) => {
       const { history } = await readHistory(join(corpus, entry.file));
@@ -94,21 +93,24 @@ describe.skipIf(entries.length === 0)(
       ({ under, valid }) => valid && under.endsWith('linearizable-keys'),
     );
     test.each(denied.map(({ file }) => file))(
-      'no two versions precede each other, by the definition: %s',
+      'finds no two versions that precede each other by definition: %s',
       async (file) => {
         const entry = entries.find((each) => each.file.endsWith(file)) as Entry;
         expect(mutual(await columns(entry))).toEqual([]);
       },
     );
 
-    test('the definition finds such pairs where there are some', async () => {
+    test('finds mutually preceding versions where they exist', async () => {
       const cyclic = entries.find(({ file }) => file.endsWith('rw-stale-read-n800.edn.gz'));
       expect(mutual(await columns(cyclic as Entry)).length).toBeGreaterThan(0);
     });
   },
 );
 
-/** Pairs of versions of a key each of which somebody had done with before somebody of the other began. */
+/**
+ * Finds pairs of versions of a key where, in both directions, a transaction on one completed before a transaction on
+ * the other began.
+ */
 function mutual(txns: Txns): [key: number, u: number, v: number][] {
   const { f, v: value, key, of, type, invoked, completed } = txns;
   const spans = txns.keyNames.map(() => new Map<number, { done: number; last: number }>());

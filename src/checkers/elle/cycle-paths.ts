@@ -1,8 +1,8 @@
-/** Short cycles through given edges, for the few that are shown. */
+/** Finds short cycles through given edges, for the few cycles that are reported. */
 import { HUB, RW } from './edges.ts';
 import type { SmallGraph } from './small-graph.ts';
 
-/** One edge of a cycle, between transactions. */
+/** One edge of a cycle between transactions. */
 export interface CycleEdge {
   readonly from: number;
   readonly to: number;
@@ -17,12 +17,15 @@ export class CyclePaths {
 
   constructor(graph: SmallGraph) {
     this.#g = graph;
-    // Two states per node, so that a walk can remember whether it arrived by an rw edge.
+    // Each node has two states, so that a search can remember whether it arrived by an rw edge.
     this.#seen = new Int32Array(2 * graph.rows.nodes);
     this.#parent = new Int32Array(2 * graph.rows.nodes);
   }
 
-  /** The shortest cycle through one of `edges`, by edges of the mask. `alternate`: without two rw edges in a row. */
+  /**
+   * Returns the shortest cycle through one of `edges` that uses only the edge kinds in `mask`. If `alternate` is set,
+   * the cycle has no two consecutive rw edges.
+   */
   shortest(edges: readonly number[], mask: number, alternate: boolean): readonly CycleEdge[] {
     const sources = this.sources();
     let best: readonly CycleEdge[] = [];
@@ -41,8 +44,8 @@ export class CyclePaths {
   }
 
   /**
-   * The path from u over the edge to v and back to u, with the kind of each edge; undefined: there is none. Edges out
-   * of hubs do not count towards the length.
+   * Returns the path from u through the edge to v and back to u, with the kind of each edge, or undefined if there is
+   * none. Edges out of hubs do not count toward the length.
    */
   #path(
     u: number,
@@ -91,10 +94,12 @@ export class CyclePaths {
     return [{ node: u, kind: 0 }, ...back.reverse()];
   }
 
-  /** The edges between transactions: a path over hubs becomes one edge, of the kind of the edge into the first hub. */
+  /**
+   * Collapses each path through hubs into one edge between transactions, with the kind of the edge into the first hub.
+   */
   #merged(path: readonly { readonly node: number; readonly kind: number }[]): CycleEdge[] {
     const steps: CycleEdge[] = [];
-    // The path is a cycle, so it may begin at any transaction.
+    // The path is a cycle, so it can start at any transaction.
     const cycle = path.slice(1);
     let at = cycle.findIndex(({ node }) => this.#g.txn[node] !== -1);
     if (at < 0) return steps;
@@ -114,7 +119,7 @@ export class CyclePaths {
 
   #sourceOf: Int32Array | undefined;
 
-  /** Source of every edge. */
+  /** Returns the source node of every edge. */
   sources(): Int32Array {
     const { nodes, start, to } = this.#g.rows;
     if (this.#sourceOf !== undefined) return this.#sourceOf;

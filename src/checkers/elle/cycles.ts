@@ -1,10 +1,10 @@
 /**
- * Finds cycles inside the large components, by the kinds of their edges (Adya 1999; for the cycle without two rw
- * edges in a row, which snapshot isolation forbids, Cerone and Gotsman 2018). Every test is exact and polynomial:
- * whether a class is found does not depend on the luck of a search.
+ * Finds and classifies cycles within the strongly connected components by the kinds of their edges (Adya 1999). Cycles
+ * without two consecutive rw edges, which snapshot isolation forbids, follow Cerone and Gotsman (2018). Every test is
+ * exact and runs in polynomial time, so no class is missed because of a search heuristic.
  *
- * A *class* says which ww, wr and rw edges a cycle may have. Each class comes in three *extensions*: with only these
- * edges, with edges between transactions of one process too, and with real-time edges too.
+ * A *class* specifies which ww, wr and rw edges a cycle may have. Each class has three *extensions*: with dependency
+ * edges only, with process edges added, and with real-time edges added as well.
  */
 import { IntList } from '../../base/int-list.ts';
 import { within } from '../../base/within.ts';
@@ -19,23 +19,23 @@ import { type SmallGraph, smallGraph } from './small-graph.ts';
 export const CLASSES = ['G0', 'G1c', 'G-single-item', 'G-nonadjacent-item', 'G2-item'] as const;
 const EXTENSIONS = ['', '-process', '-realtime'] as const;
 
-/** Kinds of edges that each extension adds. */
+/** The edge kinds that each extension adds. */
 const EXTRA = [0, PROCESS, PROCESS | REALTIME] as const;
 const DEPENDENCIES = WW | WR | HUB;
 const [G0, G1C, SINGLE, NONADJACENT, G2] = [0, 1, 2, 3, 4] as const;
-/** The classes that each class implies, itself included. */
+/** The classes that each class implies, including itself. */
 const IMPLIES = [[G0, G1C], [G1C], [SINGLE, NONADJACENT, G2], [NONADJACENT, G2], [G2]] as const;
 
 export interface Cycle {
-  /** Its class with the extension: `G1c-realtime`. */
+  /** The cycle's class and extension, such as `G1c-realtime`. */
   readonly type: string;
   readonly steps: readonly CycleEdge[];
 }
 
-/** A short cycle is looked for through at most this many edges. */
+/** The maximum number of candidate edges to try when looking for a short cycle. */
 const TRIES = 50;
 
-/** Finds the cycles. For each component it reports the classes that no other reported class implies. */
+/** Finds the cycles. For each component, it reports only the classes that no other reported class implies. */
 export function findCycles(txns: Txns, rows: Rows, large: readonly Int32Array[]): Findings<Cycle> {
   if (large.length === 0) return new Findings();
   return new CycleSearch(smallGraph(txns, rows, large)).report();
@@ -43,7 +43,7 @@ export function findCycles(txns: Txns, rows: Rows, large: readonly Int32Array[])
 
 class CycleSearch {
   readonly #g: SmallGraph;
-  /** Per group (a large component): one bit for each class and extension that is reported or implied. */
+  /** For each nontrivial component (a group), one bit per class and extension that has been reported or is implied. */
   readonly #known: Int32Array;
   readonly #cycles = new Findings<Cycle>();
   readonly #paths: CyclePaths;
@@ -56,7 +56,7 @@ class CycleSearch {
 
   report(): Findings<Cycle> {
     const { rows, group, groups } = this.#g;
-    // Components of a narrower mask lie inside those of a wider one, so begin with the widest.
+    // The components of a narrower mask are nested in those of a wider one, so start with the widest.
     const anyOf: Components[] = [];
     const dependent: Components[] = [];
     for (let x = EXTRA.length - 1; x >= 0; x--) {
@@ -83,7 +83,7 @@ class CycleSearch {
     return (((this.#known[group] as number) >> (5 * x + c)) & 1) === 0;
   }
 
-  /** Finds classes that have an edge of the wanted kind inside one component of a mask. */
+  /** Finds a class whose cycles have an edge of the given kind within one component of the mask. */
   #inside(c: number, x: number, wanted: number, mask: number, { of }: Components): void {
     const candidates = new Map<number, number[]>();
     this.#eachEdge(wanted, (e, u, v) => {
@@ -132,7 +132,9 @@ class CycleSearch {
     this.#report(candidates, NONADJACENT, x, mask | RW);
   }
 
-  /** A graph with two nodes for each node: the second one is reached by an rw edge, and no rw edge leaves it. */
+  /**
+   * Builds a graph with two copies of each node. The second copy is entered by an rw edge and has no outgoing rw edges.
+   */
   #doubled(mask: number, x: number): Rows {
     const { nodes, start, to, kind } = this.#g.rows;
     const edges = new Edges(2 * nodes, 2 * to.length);
@@ -156,7 +158,7 @@ class CycleSearch {
     if (those.length < TRIES) those.push(e);
   }
 
-  /** Reports a class in each group that has candidates, with the shortest cycle through one of them. */
+  /** Reports a class for each group that has candidate edges, with the shortest cycle through one of them. */
   #report(
     candidates: ReadonlyMap<number, readonly number[]>,
     c: number,

@@ -1,4 +1,7 @@
-/** The inferred edges between transactions as growing columns. *Hubs* are nodes that replace many edges by few. */
+/**
+ * Stores the inferred dependency edges in growable columns. *Hubs* are auxiliary nodes that replace many edges with a
+ * few.
+ */
 import { firstWhere } from '../../base/first-where.ts';
 
 /** Write-write: the later transaction wrote a newer version of a key than the earlier one. */
@@ -7,11 +10,11 @@ export const WW = 1;
 export const WR = 2;
 /** Read-write: the later transaction overwrote what the earlier one read. */
 export const RW = 4;
-/** Both transactions are of one process. */
+/** Process order: both transactions belong to the same process. */
 export const PROCESS = 8;
-/** The earlier transaction had completed before the later one was invoked. */
+/** Real-time order: the earlier transaction completed before the later one was invoked. */
 export const REALTIME = 16;
-/** An edge out of a hub. It belongs to every mask, and counts as the kind of the edge that led into the hub. */
+/** An edge out of a hub. It belongs to every mask and takes the kind of the edge that entered the hub. */
 export const HUB = 32;
 
 export class Edges {
@@ -19,10 +22,10 @@ export class Edges {
   to: Int32Array;
   kind: Uint8Array;
   n = 0;
-  /** Number of transactions and hubs. */
+  /** The number of nodes, counting both transactions and hubs. */
   nodes: number;
 
-  /** `expected`: estimated number of edges. */
+  /** `expected` is the estimated number of edges. */
   constructor(transactions: number, expected = 1024) {
     this.nodes = transactions;
     this.from = new Int32Array(expected);
@@ -30,7 +33,7 @@ export class Edges {
     this.kind = new Uint8Array(expected);
   }
 
-  /** Adds an edge; one from a node to itself is left out. */
+  /** Adds an edge, ignoring self-loops. */
   add(from: number, to: number, kind: number): void {
     if (from === to) return;
     const { n } = this;
@@ -51,14 +54,16 @@ export class Edges {
   }
 }
 
-/** If more than this many entrants are targets too, they get chains of hubs instead of an edge to each target. */
+/**
+ * If more than this many sources are also targets, they are connected through chains of hubs instead of direct edges.
+ */
 const PLAIN_MAX = 4;
 
 /**
- * Adds an edge of a kind from every entrant to every target, except from a transaction to itself. Entrants that are
- * not targets lead to one hub, which leads to all targets. Entrants that are targets too get plain edges if they are
- * few. If they are many they lead into two chains of hubs: one reaches all targets after the entrant, the other all
- * before it. So the number of edges is about that of entrants and targets. `targets` must be ascending, each once.
+ * Connects every source to every target other than itself, using a number of edges that is linear in the number of
+ * nodes. Sources that are not targets point to one hub, which points to all targets. Sources that are also targets get
+ * direct edges if there are few of them. Otherwise they point into two chains of hubs, one reaching all later targets
+ * and the other all earlier ones. `targets` must be strictly ascending.
  */
 export function fan(
   edges: Edges,
@@ -81,7 +86,7 @@ export function fan(
   else chains(edges, kind, inside, targets);
 }
 
-/** The indices in `targets` of the entrants that are targets too, and the other entrants. */
+/** Partitions the sources into those that are also targets, given as indices into `targets`, and the rest. */
 function parted(
   entrants: ArrayLike<number>,
   targets: ArrayLike<number>,

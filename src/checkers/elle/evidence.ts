@@ -1,4 +1,7 @@
-/** Anomalies as a verdict shows them: the transactions, the cycle edge by edge, and the reason in plain words. */
+/**
+ * Builds the anomalies that a verdict reports, with the transactions involved, each edge of a cycle, and an
+ * explanation.
+ */
 import { capital } from '../../base/figures.ts';
 import type { Anomaly } from '../verdict.ts';
 import type { Cycle } from './cycles.ts';
@@ -10,7 +13,7 @@ import { NIL, OK, READ, type Txns, longestOf } from '../../history/columnar/txns
 import { listText, plain, readText, shownTxns, valueText } from './txn-text.ts';
 import { type KeyAssumption, type VersionStep, shownBefore } from './version-order.ts';
 
-/** The anomaly for a cycle: its transactions, and each edge with a sentence. */
+/** Builds the anomaly for a cycle, with its transactions and a sentence for each edge. */
 export function cycleAnomaly(inference: Inference, cycle: Cycle, type: string): Anomaly {
   const { txns } = inference;
   const ts = [...new Set(cycle.steps.map(({ from }) => from))];
@@ -20,21 +23,22 @@ export function cycleAnomaly(inference: Inference, cycle: Cycle, type: string): 
   );
   return {
     type,
-    why: `${MEANS[partsOf(type)[0]] ?? ''}${steps.map(({ why }) => why).join(' ')} So each of them comes before itself.`,
+    why: `${MEANS[partsOf(type)[0]] ?? ''}${steps.map(({ why }) => why).join(' ')} Each transaction would therefore have to precede itself.`,
     operations: ts.map((t) => txns.invoked[t] as number),
     detail: { cycle: steps, transactions: shownTxns(txns, ts) },
   };
 }
 
 const MEANS: Readonly<Record<string, string>> = {
-  G0: 'A cycle of writes. ',
-  G1c: 'A cycle of writes and reads of what was written. ',
-  'G-single-item': 'A cycle with one transaction that saw an old version (read skew). ',
-  'G-nonadjacent-item': 'A cycle in which no two transactions in a row saw old versions. ',
-  'G2-item': 'A cycle in which transactions saw versions that others overwrote (write skew). ',
+  G0: 'A cycle of write-write dependencies (write cycle). ',
+  G1c: 'A cycle of write-write and write-read dependencies (circular information flow). ',
+  'G-single-item': 'A cycle with exactly one read-write anti-dependency (read skew). ',
+  'G-nonadjacent-item':
+    'A cycle with several read-write anti-dependencies, no two of them adjacent. ',
+  'G2-item': 'A cycle with adjacent read-write anti-dependencies (write skew). ',
 };
 
-/** The anomaly for a finding that is not a cycle of transactions. */
+/** Builds the anomaly for a finding that is not a dependency cycle. */
 export function findingAnomaly(inference: Inference, finding: Finding): Anomaly {
   if (finding.versions !== undefined) return versionsAnomaly(inference, finding);
   const { txns } = inference;
@@ -50,7 +54,10 @@ export function findingAnomaly(inference: Inference, finding: Finding): Anomaly 
   };
 }
 
-/** The transactions that show the finding, with a reader of the longest list where one contradicts that list. */
+/**
+ * Returns the transactions that exhibit the finding. For `incompatible-order`, this includes a reader of the longest
+ * list.
+ */
 function shownBy(txns: Txns, { type, key, txns: those }: Finding): readonly number[] {
   if (type !== 'incompatible-order') return those;
   const { f, v, of, type: end } = txns;
@@ -68,34 +75,34 @@ function findingText(
   value: string,
 ): string {
   const of = (t: number | undefined): string =>
-    t === undefined ? 'a transaction' : `the transaction of event ${txns.invoked[t]}`;
+    t === undefined ? 'a transaction' : `the transaction at event ${txns.invoked[t]}`;
   const [first, last] = [of(ts[0]), of(ts.at(-1))];
   const lists = txns.kind === 'list-append';
   switch (type) {
     case 'internal':
-      return `${capital(last)} contradicts itself on key ${key}: ${microText(txns, other)}, then ${microText(txns, micro)}.`;
+      return `${capital(last)} is internally inconsistent on key ${key}: ${microText(txns, other)}, then ${microText(txns, micro)}.`;
     case 'G1a':
-      return `${capital(last)} saw ${value} in key ${key}, which ${first} had ${lists ? 'appended' : 'written'}; but that one failed: it did not happen.`;
+      return `${capital(last)} read ${value} from key ${key}, which was ${lists ? 'appended' : 'written'} by ${first}, but that transaction aborted.`;
     case 'G1b':
-      return `${capital(last)} saw key ${key} in the middle of ${first}: ${value} was not the last thing that this one ${lists ? 'appended' : 'wrote'} there.`;
+      return `${capital(last)} read an intermediate state of key ${key}: ${value} was not the final value that ${first} ${lists ? 'appended' : 'wrote'} to it.`;
     case 'dirty-update':
-      return `${capital(last)} appended ${value} to key ${key} on top of an element of ${first}, which failed: it did not happen.`;
+      return `${capital(last)} appended ${value} to key ${key} after an element from ${first}, which aborted.`;
     case 'lost-update':
-      return `${capital(first)} and ${last} read the same version of key ${key}, and both wrote it: the update of one of them is lost.`;
+      return `${capital(first)} and ${last} read the same version of key ${key} and both wrote to it, so one of the updates was lost.`;
     case 'duplicate-elements':
-      return `${capital(last)} saw ${value} twice in key ${key}: ${microText(txns, micro)}.`;
+      return `${capital(last)} observed ${value} twice in key ${key}: ${microText(txns, micro)}.`;
     case 'incompatible-order': {
-      const longest = `${listText(txns, longestOf(txns, k))}, as ${first === last ? 'it' : first} read it`;
+      const longest = `${listText(txns, longestOf(txns, k))}, read by ${first === last ? 'the same transaction' : first}`;
       if (txns.f[micro] !== READ)
-        return `${capital(last)} appended ${valueText(txns, other)} to key ${key} before ${value}; the longest list that was read of it shows ${value} without the other before it: ${longest}.`;
-      return `${capital(last)} saw key ${key} as ${readText(txns, micro)}, which is no beginning of the longest list that was read of it: ${longest}.`;
+        return `${capital(last)} appended ${valueText(txns, other)} to key ${key} before ${value}, but the longest read of that key contains ${value} without the earlier element before it: ${longest}.`;
+      return `${capital(last)} read key ${key} as ${readText(txns, micro)}, which is not a prefix of the longest read of that key: ${longest}.`;
     }
     case 'garbage-read':
-      return `${capital(last)} saw ${value} in key ${key}, which nobody ever tried to write.`;
+      return `${capital(last)} read ${value} from key ${key}, but no transaction attempted to write that value.`;
     case 'future-read':
-      return `${capital(last)} saw ${value} in key ${key} before it wrote that itself.`;
+      return `${capital(last)} read ${value} from key ${key} before writing that value itself.`;
     default:
-      return `${capital(last)} shows ${type} on key ${key}.`;
+      return `${capital(last)} exhibits ${type} on key ${key}.`;
   }
 }
 
@@ -107,7 +114,7 @@ function microText(txns: Txns, m: number): string {
     : `it ${txns.kind === 'list-append' ? 'appended' : 'wrote'} ${valueText(txns, m)} to ${key}`;
 }
 
-/** The anomaly for a cycle of versions: step by step, with the transactions that show it. */
+/** Builds the anomaly for a cycle in a key's version order, with the transactions that establish each step. */
 function versionsAnomaly(
   { txns, happened, versions: order }: Inference,
   { type, key: k, versions = [] }: Finding,
@@ -125,9 +132,9 @@ function versionsAnomaly(
         why: `Nothing was ${lists ? 'appended' : 'written'} before ${named(txns, v)}.`,
       };
     const shown = shownBefore(txns, happened, order?.assumed ?? [], { key: k, u, v });
-    // Of a list, the first step comes from the list itself; the other one is what contradicts it.
+    // For a list, the first step comes from the list itself, and the other step contradicts it.
     if (shown === undefined || (lists && i === 0))
-      return { ...ends, why: `${named(txns, u)} stands before ${named(txns, v)} in the list.` };
+      return { ...ends, why: `${named(txns, u)} precedes ${named(txns, v)} in the list.` };
     const [a, b, by] = shown;
     const why = versionText(by, [named(txns, u), named(txns, v)], [nameOf(a), nameOf(b)]);
     return { ...ends, why, by, events: [txns.invoked[a] as number, txns.invoked[b] as number] };
@@ -135,7 +142,7 @@ function versionsAnomaly(
   return {
     type,
     key,
-    why: `The versions of key ${key} have no order that fits the assumption. ${steps.map(({ why }) => why).join(' ')} So each of them comes before itself.`,
+    why: `No order of the versions of key ${key} is consistent with the key assumption. ${steps.map(({ why }) => why).join(' ')} Each version would therefore have to precede itself.`,
     operations: ts.map((t) => txns.invoked[t] as number),
     detail: {
       value: txns.nameOf(versions[0] as number),
@@ -152,8 +159,8 @@ function versionText(
 ): string {
   if (by === 'wfr-keys') return `${a} read ${u} and then wrote ${v}.`;
   if (by === 'sequential-keys')
-    return `${a} had ${u}, and later in the same process ${b} had ${v}.`;
-  return `${a}, which had ${u}, had completed before ${b}, which had ${v}, was invoked.`;
+    return `${a} read or wrote ${u}, and ${b} later read or wrote ${v} in the same process.`;
+  return `${a}, which read or wrote ${u}, completed before ${b}, which read or wrote ${v}, was invoked.`;
 }
 
 function named(txns: Txns, version: number): string {
@@ -162,5 +169,5 @@ function named(txns: Txns, version: number): string {
     ? 'nothing'
     : txns.seen === undefined
       ? 'nil'
-      : 'the first value';
+      : 'the initial value';
 }

@@ -1,28 +1,28 @@
-/** An anomaly that is not a cycle of transactions. */
+/** An anomaly that is not a dependency cycle. */
 export interface Finding {
   readonly type: string;
-  /** Key id. */
+  /** The ID of the key. */
   readonly key: number;
-  /** Transactions that show it, the most telling one last. */
+  /** The transactions that exhibit the anomaly, with the most significant one last. */
   readonly txns: readonly number[];
-  /** The micro-operation that shows it, and another one that it contradicts (−1: none). */
+  /** The offending micro-operation, and the one that it contradicts (or −1). */
   readonly micro: number;
   readonly other: number;
-  /** Id of the value concerned. */
+  /** The ID of the value involved. */
   readonly value: number;
-  /** A cycle of versions: each comes before the next, and the last before the first. */
+  /** A cycle of versions, in which each precedes the next and the last precedes the first. */
   readonly versions?: readonly number[];
 }
 
-/** At most this many of each type are kept. */
+/** The maximum number of anomalies of each type to keep. */
 const KEPT = 8;
 
-/** Collects anomalies: the first few of each type in full, and the number of all. */
+/** Collects anomalies, counting all of them but keeping only the first few of each type. */
 export class Findings<T> {
   readonly kept: T[] = [];
   readonly counts = new Map<string, number>();
 
-  /** `make` is called only for one that is kept. */
+  /** `create` is called only if the anomaly is kept. */
   add(type: string, make: () => T): void {
     const count = (this.counts.get(type) ?? 0) + 1;
     this.counts.set(type, count);

@@ -4,7 +4,7 @@ import type { HistoryEvent } from '../../history/event.ts';
 import type { Verdict } from '../verdict.ts';
 import { judgeTransactions } from './judge-transactions.ts';
 
-/** Transactions one after the other; each ends before the next begins. */
+/** Builds a history of sequential, non-overlapping transactions. */
 function inTurn(...values: Value[]): HistoryEvent[] {
   return values.flatMap((value, i) =>
     (['invoke', 'ok'] as const).map((type, at): HistoryEvent => ({
@@ -23,24 +23,24 @@ function verdict(events: HistoryEvent[], initial: Value, model = 'strict-seriali
   return judgeTransactions({ header, events, nemesis: [] }, { consistencyModels: [model] });
 }
 
-describe('registers that begin with a value', () => {
+describe('registers with an initial value', () => {
   test.each<[Value]>([[0], ['empty'], [-1], [[1, 2]]])('%j', (first) => {
     const events = inTurn([['r', 'x', first]], [['w', 'x', 5]], [['r', 'x', 5]]);
     expect(verdict(events, first)).toMatchObject({ valid: true });
     expect(verdict(events, 7)).toMatchObject({ valid: false });
   });
 
-  test('the first value is the oldest: who sees it later saw an old one', () => {
+  test('treats the initial value as the oldest version, so a later read of it is stale', () => {
     const events = inTurn([['w', 'x', 5]], [['r', 'x', 0]]);
     const judged = verdict(events, 0);
     expect(judged).toMatchObject({ valid: false, anomalies: [{ type: 'G-single-item-realtime' }] });
     const shown = JSON.stringify(judged);
     expect(shown).toContain('[r x 0]');
-    expect(shown).toContain('as it was at first');
+    expect(shown).toContain('in its initial state');
     expect(verdict(events, 0, 'serializable')).toMatchObject({ valid: true });
   });
 
-  test('a flag goes before the header', () => {
+  test('prefers the flag to the header', () => {
     const history = {
       header: { hermes: 1, initial: 3 },
       events: inTurn([['r', 'x', 0]], [['w', 'x', 1]]),
@@ -50,7 +50,7 @@ describe('registers that begin with a value', () => {
     expect(judgeTransactions(history, { initial: 0 }).valid).toBe(true);
   });
 
-  test('written again and read: who read which of the two is not known', () => {
+  test('returns unknown if the initial value is both rewritten and read', () => {
     const again = inTurn([['w', 'x', 0]], [['r', 'x', 0]]);
     expect(verdict(again, 0)).toMatchObject({ valid: 'unknown', reason: 'not-applicable' });
     const unread = inTurn([['w', 'x', 0]], [['w', 'x', 1]], [['r', 'x', 1]]);
@@ -58,7 +58,7 @@ describe('registers that begin with a value', () => {
   });
 });
 
-test('one transaction alone can be judged, by what it knows itself', () => {
+test('checks a single transaction for internal consistency', () => {
   const own: Value = [
     ['append', 'x', 1],
     ['r', 'x', [1]],

@@ -1,6 +1,6 @@
 /**
- * Handles keys that do not begin empty. In the columns a read of a register's first value becomes a read of nil;
- * `seen` keeps the value for messages.
+ * Handles keys with an initial value. A read of a register's initial value becomes a read of nil in the columns, and
+ * `seen` keeps the original value for messages.
  */
 import type { Value } from '../../base/operation.ts';
 import { within } from '../../base/within.ts';
@@ -9,8 +9,8 @@ import { isEmptyList } from '../models/append-list.ts';
 import { text } from './book.ts';
 
 /**
- * The same history with keys that begin empty, or a sentence on why it cannot be judged. `first`: of every key;
- * `own`: of some keys, by name.
+ * Rewrites the history so that all keys start empty, or returns a sentence that explains why it cannot be checked.
+ * `initial` applies to every key, and `perKey` overrides it by key name.
  */
 export function fromFirstValue(
   txns: Txns,
@@ -26,10 +26,10 @@ export function fromFirstValue(
     );
   return isEmptyList(first)
     ? txns
-    : `Key ${keyNames[0]} is said to begin with ${text(first)}; lists of list-append begin empty.`;
+    : `Key ${keyNames[0]} has the initial value ${text(first)}, but list-append requires lists that start empty.`;
 }
 
-/** `firsts`: by key. */
+/** `initials` is indexed by key ID. */
 function registers(txns: Txns, firsts: readonly Value[]): Txns | string {
   const { f, key, v, of, type, keyNames } = txns;
   const names = new Map<number, string>();
@@ -55,5 +55,5 @@ function registers(txns: Txns, firsts: readonly Value[]): Txns | string {
   if (again < 0) return { ...txns, v: now, seen: v };
   const event = txns.invoked[of[again] as number];
   const at = key[again] as number;
-  return `The transaction of event ${event} writes ${texts[at]} to key ${keyNames[at]}, which is also the value that it begins with: who read which of the two cannot be told. Written values must be unique for each key.`;
+  return `The transaction at event ${event} writes ${texts[at]} to key ${keyNames[at]}, which is also its initial value, so reads of that value are ambiguous. Written values must be unique per key.`;
 }

@@ -1,4 +1,4 @@
-/** Whatever stands in a history: a verdict, no exception, and never a pass for nonsense. */
+/** Malformed histories must produce a verdict rather than an exception, and must never pass. */
 import { describe, expect, test } from 'vitest';
 import type { Value } from '../../base/operation.ts';
 import { type Random, random } from '../../base/random.ts';
@@ -47,7 +47,7 @@ const print = (x: unknown): string =>
   JSON.stringify(x, (_, each: unknown) => (Number.isNaN(each) ? 'NaN' : each));
 const draw = <T>(r: Random, from: readonly T[]): T => from[r.below(from.length)] as T;
 
-/** One event changed, dropped, doubled, moved, or a value in it replaced by something odd. */
+/** Changes, drops, duplicates or moves one event, or replaces one of its values with an invalid one. */
 function damage(r: Random, events: readonly unknown[]): unknown[] {
   const at = r.below(events.length);
   const event = events[at] as HistoryEvent;
@@ -71,7 +71,7 @@ function damage(r: Random, events: readonly unknown[]): unknown[] {
 }
 
 describe.each(TXN_KINDS)('%s', (kind) => {
-  test('damage of any sort gives a verdict', () => {
+  test('returns a verdict for any corruption', () => {
     const met = new Map<string, number>();
     for (let i = 0; i < 1500; i++) {
       const r = random(`garbage/${i}`);
@@ -80,7 +80,7 @@ describe.each(TXN_KINDS)('%s', (kind) => {
       const verdict = check(events, r.below(4) === 0 ? undefined : kind);
       const why = `case ${i}: ${'why' in verdict ? verdict.why : ''} ${print(events)}`;
       expect([true, false, 'unknown'], why).toContain(verdict.valid);
-      // The check says what is wrong with the history; it does not break on it.
+      // The checker must describe the problem rather than crash.
       if (verdict.valid === 'unknown') expect(verdict.reason, why).not.toBe('crashed-check');
       met.set(String(verdict.valid), (met.get(String(verdict.valid)) ?? 0) + 1);
     }
@@ -90,17 +90,17 @@ describe.each(TXN_KINDS)('%s', (kind) => {
 
   test.each<[string, (events: HistoryEvent[]) => unknown[]]>([
     ['nothing', () => []],
-    ['invocations alone', (events) => events.filter(({ type }) => type === 'invoke')],
-    ['completions alone', (events) => events.filter(({ type }) => type !== 'invoke')],
-    ['a process with two open at once', (events) => [events[0], ...events]],
-    ['failures alone', (events) => ended(events, 'fail')],
-    ['ends that nobody knows alone', (events) => ended(events, 'info')],
+    ['only invocations', (events) => events.filter(({ type }) => type === 'invoke')],
+    ['only completions', (events) => events.filter(({ type }) => type !== 'invoke')],
+    ['a process with two pending operations', (events) => [events[0], ...events]],
+    ['only failures', (events) => ended(events, 'fail')],
+    ['only indeterminate transactions', (events) => ended(events, 'info')],
     ['transactions without operations', (events) => events.map((e) => ({ ...e, value: [] }))],
     ['no transactions', (events) => events.map((e) => ({ ...e, value: 7 }))],
-    ['operations nobody knows', (events) => events.map((e) => ({ ...e, f: 'frobnicate' }))],
-    ['reads that saw nothing of what was written', (events) => micros(events, blind)],
-    ['values that nobody wrote', (events) => micros(events, foreign)],
-  ])('never a pass: %s', (_, make) => {
+    ['unknown micro-operations', (events) => events.map((e) => ({ ...e, f: 'frobnicate' }))],
+    ['reads that observe no writes', (events) => micros(events, blind)],
+    ['values that were never written', (events) => micros(events, foreign)],
+  ])('never passes: %s', (_, make) => {
     for (let i = 0; i < 20; i++) {
       const events = make(store(`nonsense/${i}`, kind, 30));
       expect(check(events, kind).valid, `store ${i}`).not.toBe(true);
@@ -108,7 +108,7 @@ describe.each(TXN_KINDS)('%s', (kind) => {
     }
   });
 
-  test('columns hold what was recorded, whatever keys and values look like', () => {
+  test('preserves keys and values of any type in the columns', () => {
     for (let i = 0; i < 200; i++) {
       const r = random(`kept/${i}`);
       const names = r.below(2) === 0 ? undefined : ['x', '', 2 ** 40, -3];
@@ -138,7 +138,7 @@ describe.each(TXN_KINDS)('%s', (kind) => {
   });
 });
 
-/** All that were completed ended like this. */
+/** Changes the type of every completion to `type`. */
 function ended(events: readonly HistoryEvent[], type: HistoryEvent['type']): HistoryEvent[] {
   return events.map((e) => (e.type === 'invoke' ? e : { ...e, type }));
 }
@@ -163,7 +163,7 @@ function foreign([f, key, value]: MicroOp, type: HistoryEvent['type']): Value {
   return [f, key, Array.isArray(value) ? [123_456] : 123_456];
 }
 
-/** Another value for each small number, the same for the same one. */
+/** Maps each small number consistently to an unusual value. */
 function odd(values: readonly Value[] | undefined, x: Value): Value {
   if (values === undefined || typeof x !== 'number') return x;
   return x < values.length ? (values[x] as Value) : x;

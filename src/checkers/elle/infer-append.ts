@@ -1,7 +1,7 @@
 /**
- * list-append: what each read shows about other transactions (Elle §4). The list that a transaction read is a version
- * of the key. So the transaction comes after the one that appended its last element (wr), and before the one that
- * appended the next element (rw).
+ * Infers dependencies from list-append reads (Elle §4). A list that a transaction read is a version of the key, so the
+ * reader follows the transaction that appended its last element (wr) and precedes the one that appended the next
+ * element (rw).
  */
 import { minusOnes } from '../../base/int-list.ts';
 import {
@@ -20,7 +20,10 @@ import { type ListOrder, orderLists } from './list-order.ts';
 import { addListVersions } from './list-versions.ts';
 import type { KeyAssumption } from './version-order.ts';
 
-/** Infers edges and anomalies in one pass over the lists and one over the transactions; with assumptions, one more. */
+/**
+ * Infers edges and anomalies in one pass over the lists and one over the transactions. Key assumptions need one more
+ * pass.
+ */
 export function inferAppend(txns: Txns, assume: readonly KeyAssumption[] = []): Inference {
   const inference = beginInference(txns);
   const order = orderLists(inference);
@@ -32,15 +35,17 @@ export function inferAppend(txns: Txns, assume: readonly KeyAssumption[] = []): 
 class AppendReads {
   readonly #inference: Inference;
   readonly #order: ListOrder;
-  /** Per version (an element of a longest list, or the empty list): the first append by a reader of this version. */
+  /**
+   * For each version (an element of a longest list, or the empty list), the first append by a transaction that read it.
+   */
   readonly #updater: Int32Array;
   readonly #oddUpdater = new Map<string, number>();
-  /** Per key, the last read and the last append so far: of this transaction if they are among its operations. */
+  /** The latest read and append of each key. They belong to the current transaction if they fall within its range. */
   readonly #lastRead: Int32Array;
   readonly #lastAppend: Int32Array;
-  /** Per key: a read of the longest list. */
+  /** A read of the longest list of each key. */
   readonly #longestRead: Int32Array;
-  /** Keys with late appends, and the transactions that read their longest list. */
+  /** The keys with unobserved appends, paired with the transactions that read their longest list. */
   readonly #early = new KeyPairs();
 
   constructor(inference: Inference, order: ListOrder) {
@@ -87,7 +92,7 @@ class AppendReads {
     return place > 0 && place <= v;
   }
 
-  /** A transaction read a version and then appended: no other one may have done so from the same version. */
+  /** Detects lost updates: at most one transaction may read a given version and then append to it. */
   #update(t: number, m: number, read: number): void {
     const { txns } = this.#inference;
     const k = txns.key[m] as number;
@@ -129,7 +134,7 @@ class AppendReads {
     if (at >= start) {
       const last = chain[at] as number;
       if (last >= 0 && intermediate[last] === 1) this.#intermediateRead(t, m, last);
-      // Its own appends say nothing about other transactions.
+      // The transaction's own appends reveal nothing about other transactions.
       let w = last;
       while (w >= 0 && of[w] === t) w = --at < start ? -1 : (chain[at] as number);
       if (w >= 0 && type[of[w] as number] !== FAIL) edges.add(of[w] as number, t, WR);
@@ -139,7 +144,7 @@ class AppendReads {
     if (next >= 0) edges.add(t, of[next] as number, RW);
   }
 
-  /** Notes a read of the longest list of the key. */
+  /** Records a read of the key's longest list. */
   #whole(t: number, m: number, k: number, late: boolean): void {
     if ((this.#longestRead[k] as number) < 0) this.#longestRead[k] = m;
     const { first } = this.#inference.txns;
@@ -153,7 +158,7 @@ class AppendReads {
       find(this.#inference, 'G1b', key[m] as number, [writer, t], [m, w, v[w] as number]);
   }
 
-  /** A read that is no prefix of the longest list: only its elements are used, not their order. */
+  /** Handles a read that is not a prefix of the longest list. Only its elements are used, not their order. */
   #oddRead(t: number, m: number): void {
     const { txns, writers, edges, position, intermediate } = this.#inference;
     const { of, type, key, v } = txns;
@@ -179,7 +184,7 @@ class AppendReads {
     if (next >= 0 && !list.includes(v[next] as number)) edges.add(t, of[next] as number, RW);
   }
 
-  /** The first append behind `length` elements of the longest list by a transaction that did not fail; −1: none. */
+  /** Returns the first append after `length` elements of the longest list whose transaction did not abort, or −1. */
   #nextAfter(k: number, length: number): number {
     const { of, type, listStart } = this.#inference.txns;
     const end = listStart[k + 1] as number;
@@ -190,7 +195,9 @@ class AppendReads {
     return -1;
   }
 
-  /** Does the read fit what its own transaction knows: its last read of the key and its own appends since? */
+  /**
+   * Returns whether the read is consistent with its transaction's previous read of the key and its appends since then.
+   */
   #asExpected(m: number, own: number): boolean {
     const { txns, before } = this.#inference;
     const { f, v } = txns;
@@ -206,7 +213,7 @@ class AppendReads {
     return earlier.length === i && earlier.every((value, at) => seen[at] === value);
   }
 
-  /** Adds edges to late appends: they follow the last append that was read, and all reads of the longest list. */
+  /** Adds edges to unobserved appends, which follow the last observed append and all reads of the longest list. */
   #lateFollow(): void {
     const { edges, txns } = this.#inference;
     const { isLate, late } = this.#order;
@@ -228,7 +235,7 @@ class AppendReads {
     return -1;
   }
 
-  /** Finds duplicate elements, and elements that nobody appended, in a list that was read. */
+  /** Finds duplicate elements and elements that were never appended in a list that was read. */
   #garbage(k: number, list: Int32Array, m: number): void {
     const t = this.#inference.txns.of[m] as number;
     const seen = new Set<number>();

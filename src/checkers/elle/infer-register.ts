@@ -1,7 +1,7 @@
 /**
- * rw-register: a value that was read tells who wrote it (wr). Without an assumption only one thing is known about the
- * order of versions: the initial one comes first. So a transaction that read nil comes before all others that wrote
- * the key. Assumptions about keys show more (`version-order.ts`).
+ * Infers dependencies from rw-register reads. A value that was read identifies its writer (wr). Without a key
+ * assumption, all that is known about the version order is that the initial version comes first, so a transaction that
+ * read nil precedes all other writers of the key. Key assumptions reveal more (`version-order.ts`).
  */
 import { minusOnes } from '../../base/int-list.ts';
 import { FAIL, NIL, OK, type Txns, UNKNOWN, WRITE } from '../../history/columnar/txns.ts';
@@ -10,7 +10,9 @@ import { type Inference, KeyPairs, beginInference, find, readBefore } from './in
 import { addVersionOrder } from './version-edges.ts';
 import type { KeyAssumption } from './version-order.ts';
 
-/** Infers edges and anomalies in one pass over the transactions; with assumptions, in one more over the versions. */
+/**
+ * Infers edges and anomalies in one pass over the transactions. Key assumptions need one more pass over the versions.
+ */
 export function inferRegister(txns: Txns, assume: readonly KeyAssumption[] = []): Inference {
   const inference = beginInference(txns);
   new RegisterReads(inference).infer();
@@ -20,10 +22,10 @@ export function inferRegister(txns: Txns, assume: readonly KeyAssumption[] = [])
 
 class RegisterReads {
   readonly #inference: Inference;
-  /** Per write (and per key for nil): the first write by a transaction that had read its value before. */
+  /** For each write, and for each key's nil, the first write by a transaction that had read that value. */
   readonly #updater: Int32Array;
   readonly #nilUpdater: Int32Array;
-  /** Keys and transactions of the reads of nil; and per key whether there was any. */
+  /** The key and transaction of each read of nil, and whether each key had one. */
   readonly #nil = new KeyPairs();
   readonly #isNil: Uint8Array;
 
@@ -41,7 +43,7 @@ class RegisterReads {
     this.#nilFirst();
   }
 
-  /** A function of its own: V8 leaves compiled code at each end of a loop inside a long loop. */
+  /** This is a separate function because V8 deoptimizes at the end of a loop that is nested in a long-running loop. */
   #take(t: number): void {
     const { first, end, f, v } = this.#inference.txns;
     for (let m = first[t] as number; m < (end[t] as number); m++)
@@ -79,7 +81,7 @@ class RegisterReads {
     edges.add(writer, t, WR);
   }
 
-  /** A transaction read a version and then wrote: no other one may have done so from the same version. */
+  /** Detects lost updates: at most one transaction may read a given version and then overwrite it. */
   #write(t: number, m: number): void {
     const { txns, writers } = this.#inference;
     const { key, v, of } = txns;
@@ -95,7 +97,7 @@ class RegisterReads {
     else find(this.#inference, 'lost-update', k, [of[other] as number, t], [read, other, value]);
   }
 
-  /** Adds edges from transactions that read nil to all others that wrote the key and are known to have happened. */
+  /** Adds edges from transactions that read nil to all other writers of the key that are known to have committed. */
   #nilFirst(): void {
     if (!this.#isNil.includes(1)) return;
     const { txns, happened, edges } = this.#inference;

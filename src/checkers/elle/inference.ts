@@ -1,6 +1,6 @@
 /**
- * What is inferred from the columns of a history: edges between transactions, and anomalies found on the way. This
- * file holds what lists and registers have in common.
+ * The dependency edges and anomalies inferred from a history's columns. This module contains the parts that lists and
+ * registers share.
  */
 import { IntList, minusOnes } from '../../base/int-list.ts';
 import { OK, READ, type Txns, UNKNOWN, WRITE } from '../../history/columnar/txns.ts';
@@ -14,25 +14,33 @@ export interface Inference {
   readonly writers: Writers;
   readonly edges: Edges;
   readonly findings: Findings<Finding>;
-  /** Per micro-operation: the previous one on the same key in the same transaction, or −1. */
+  /** For each micro-operation, the previous one on the same key in the same transaction, or −1. */
   readonly before: Int32Array;
-  /** Per write: is it followed by another one to that key in the same transaction? */
+  /** Whether each write is followed by another write to the same key in the same transaction. */
   readonly intermediate: Uint8Array;
-  /** Per transaction: did it happen (it committed, or somebody saw what it wrote)? */
+  /**
+   * Whether each transaction is known to have committed, either from its outcome or because its writes were observed.
+   */
   readonly happened: Uint8Array;
-  /** Registers: per read of another transaction's value, the micro-operation that wrote it; −1: none. Lists: empty. */
+  /**
+   * For each register read of another transaction's value, the micro-operation that wrote it, or −1. It is empty for
+   * lists.
+   */
   readonly source: Int32Array;
-  /** Lists: place of an append in its key's longest list, from 1; 0: no read shows it. Empty for registers. */
+  /**
+   * The 1-based position of each append in its key's longest list, or 0 if it was never observed. It is empty for
+   * registers.
+   */
   readonly position: Int32Array;
-  /** Lists: was there a read of the key that is no prefix of the longest list? */
+  /** Whether each list key had a read that is not a prefix of its longest list. */
   readonly contradicted: Uint8Array;
-  /** Registers: the order of versions that follows from the assumptions. */
+  /** The version order of registers that follows from the key assumptions. */
   versions?: VersionOrder;
-  /** Did any committed read have a known answer? Without one nothing could have been wrong. */
+  /** Whether any committed read had a known result, without which no anomaly is possible. */
   readonly observed: boolean;
 }
 
-/** Everything that follows from the micro-operations without the answers of reads. */
+/** Computes everything that does not depend on the results of reads. */
 export function beginInference(txns: Txns): Inference {
   const { n, f, type } = txns;
   const happened = new Uint8Array(n);
@@ -51,7 +59,7 @@ export function beginInference(txns: Txns): Inference {
   };
 }
 
-/** One pass: the micro-operations of a transaction are consecutive, so their indices tell which belong together. */
+/** Links the micro-operations in one pass, relying on those of a transaction having consecutive indices. */
 function linkMicros({
   f,
   key,
@@ -83,14 +91,17 @@ function looks({ f, v, of, type }: Txns): boolean {
   return false;
 }
 
-/** The last read or write (`kind`) of the same key before m in its transaction; −1: none. */
+/** Returns the last read or write (`kind`) of the same key before `m` in its transaction, or −1. */
 export function lastBefore({ txns: { f }, before }: Inference, m: number, kind: number): number {
   let p = before[m] as number;
   while (p >= 0 && f[p] !== kind) p = before[p] as number;
   return p;
 }
 
-/** The transaction's first read of the key, if `write` is its first write of it; −1: it did not read the key before. */
+/**
+ * Returns the transaction's first read of the key if `write` is its first write to the key and follows a read.
+ * Otherwise returns −1.
+ */
 export function readBefore({ txns: { f }, before }: Inference, write: number): number {
   let read = -1;
   for (let p = before[write] as number; p >= 0; p = before[p] as number) {
@@ -100,7 +111,7 @@ export function readBefore({ txns: { f }, before }: Inference, write: number): n
   return read;
 }
 
-/** Adds a finding; this short form keeps the places that call it to one line. */
+/** Adds a finding. The compact signature keeps call sites on one line. */
 export function find(
   { findings }: Inference,
   type: string,
@@ -111,7 +122,7 @@ export function find(
   findings.add(type, () => ({ type, key, txns, micro, other, value }));
 }
 
-/** Takes over the order of versions, with a finding for each cycle of versions. */
+/** Stores the version order and adds a finding for each cycle in it. */
 export function takeVersions(inference: Inference, order: VersionOrder): void {
   inference.versions = order;
   const type = 'cyclic-versions';
@@ -120,10 +131,10 @@ export function takeVersions(inference: Inference, order: VersionOrder): void {
     inference.findings.add(type, () => ({ ...none, key, value: versions[0] as number, versions }));
 }
 
-/** Transactions of one key, in the order in which they were added. */
+/** Returns the transactions for a key, in insertion order. */
 export type OfKey = (key: number) => Int32Array;
 
-/** Pairs of a key and a transaction. */
+/** A list of (key, transaction) pairs. */
 export class KeyPairs {
   readonly #keys = new IntList(1024);
   readonly #ts = new IntList(1024);
@@ -133,7 +144,7 @@ export class KeyPairs {
     this.#ts.push(t);
   }
 
-  /** Groups them by key; repeated neighbours count once. `keys`: number of keys. */
+  /** Groups the pairs by key, dropping adjacent duplicates. `keys` is the number of keys. */
   byKey(keys: number): OfKey {
     const start = new Int32Array(keys + 1);
     const ts = this.#ts.view();

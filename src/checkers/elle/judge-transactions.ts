@@ -1,6 +1,6 @@
 /**
- * The verdict on a history of transactions: which of the models asked for are refuted, and by which anomalies. A pass
- * is backed by a serial order that is replayed, and by planted violations that are found.
+ * Checks a transactional history and reports which of the requested consistency models are violated, and by which
+ * anomalies. A valid verdict is backed by a replayed serial order and by the self-check.
  */
 import { capital, plural } from '../../base/figures.ts';
 import type { Value } from '../../base/operation.ts';
@@ -18,21 +18,21 @@ import { verifyAnomalies } from './verify-anomaly.ts';
 import type { KeyAssumption } from './version-order.ts';
 
 export interface TransactionsRequest {
-  /** `list-append` or `rw-register`. Default: by the micro-operations. */
+  /** Either `list-append` or `rw-register`. By default it is inferred from the micro-operations. */
   readonly kind?: TxnKind | undefined;
-  /** Names as in Elle. Default: strict-serializable. */
+  /** The consistency models to check, named as in Elle. Defaults to strict-serializable. */
   readonly consistencyModels?: readonly string[] | undefined;
-  /** Initial value of every key. Default: that of the header; else keys begin empty. */
+  /** The initial value of every key. Defaults to the one in the header, or else to empty. */
   readonly initial?: Value | undefined;
-  /** Keys of registers that begin with a value of their own. */
+  /** The initial values of individual register keys. */
   readonly initials?: Readonly<Record<string, Value>> | undefined;
-  /** Assumptions about each single key. */
+  /** The assumptions about each individual key. */
   readonly keyAssumptions?: readonly KeyAssumption[] | undefined;
-  /** Skip the serial order and the planted violations. */
+  /** Whether to skip building a serial order and running the self-check. */
   readonly verdictOnly?: boolean | undefined;
 }
 
-/** Judges a history. Does not throw for one that a reader accepted, else `MalformedHistory`. */
+/** Checks a history. Throws `MalformedHistory` only for histories that a reader would have rejected. */
 export function judgeTransactions(history: History, request: TransactionsRequest = {}): Verdict {
   const refused = refusedOf(request);
   if (refused !== undefined) return refused;
@@ -40,22 +40,22 @@ export function judgeTransactions(history: History, request: TransactionsRequest
   if (kind === undefined)
     return notJudged(
       'nothing-to-check',
-      'The history holds no transaction of list-append or rw-register.',
+      'The history contains no list-append or rw-register transactions.',
     );
   const { initial = history.header.initial } = request;
   const { consistencyModels = modelsAsked(history.header) } = request;
   return judgeTxns(columnsOf(history.events, kind), { ...request, initial, consistencyModels });
 }
 
-/** A model without a rule could never be refuted, so the verdict on it is `unknown`. */
+/** Returns `unknown` if a requested model has no rule, because it could never be violated. */
 function refusedOf({ consistencyModels = [] }: TransactionsRequest): Verdict | undefined {
   const why = consistencyModels.map(refusal).find((each) => each !== undefined);
   if (why === undefined) return undefined;
   const names = MODEL_NAMES.join(', ');
-  return notJudged('not-applicable', `${capital(why)} There are rules for ${names}.`);
+  return notJudged('not-applicable', `${capital(why)} The supported models are ${names}.`);
 }
 
-/** As `judgeTransactions`, for a history in columns. */
+/** Like `checkTxnHistory`, but for a history in columnar form. */
 export function judgeTxns(recorded: Txns, request: TransactionsRequest = {}): Verdict {
   const refused = refusedOf(request);
   if (refused !== undefined) return refused;
@@ -76,7 +76,7 @@ export function judgeTxns(recorded: Txns, request: TransactionsRequest = {}): Ve
   const anomalies = anomaliesAgainst(asked, judged);
   if (anomalies.length > 0) {
     const wrong = verifyAnomalies(txns, anomalies, keyAssumptions);
-    if (wrong !== undefined) return broken(part, `The evidence does not hold: ${wrong}.`);
+    if (wrong !== undefined) return broken(part, `The evidence failed verification: ${wrong}.`);
     return { ...part, valid: false, anomalies };
   }
   const vacuous = vacuousBy(judged, asked, keyAssumptions);
@@ -85,34 +85,35 @@ export function judgeTxns(recorded: Txns, request: TransactionsRequest = {}): Ve
     : { ...part, valid: 'unknown', reason: 'nothing-to-check', why: vacuous };
 }
 
-/** Two micro-operations wrote the same. */
+/** Explains that two micro-operations wrote the same value. */
 function ambiguous(txns: Txns, [a, b]: readonly [number, number]): string {
   const events = [a, b].map((m) => txns.invoked[txns.of[m] as number]);
   const value = JSON.stringify(txns.nameOf(txns.v[a] as number));
   const all =
     txns.kind === 'rw-register'
-      ? '; --model multi-register judges others, as one linearizable object'
+      ? '; otherwise use --model multi-register, which checks all keys as one linearizable object'
       : '';
-  return `The transactions of events ${events.join(' and ')} write the same value ${value} to key ${txns.keyNames[txns.key[a] as number]}: who wrote what cannot be told. Written values must be unique for each key${all}.`;
+  return `The transactions at events ${events.join(' and ')} both write ${value} to key ${txns.keyNames[txns.key[a] as number]}, so reads of that value are ambiguous. Written values must be unique per key${all}.`;
 }
 
-/** Why nothing could have been wrong; undefined: something could have been. */
+/** Explains why the history could not have exhibited an anomaly, or returns undefined if it could have. */
 function vacuousBy(
   { inference: { txns, observed, edges } }: Judged,
   asked: readonly string[],
   keyAssumptions: readonly KeyAssumption[],
 ): string | undefined {
-  const none = `No transaction (of ${txns.n})`;
-  if (!observed) return `${none} told what it saw, so nothing could have been wrong.`;
+  const none = `None of the ${txns.n} transactions`;
+  if (!observed)
+    return `${none} returned the result of a read, so no anomaly could have been detected.`;
   if (edges.n > 0) return undefined;
   if (!isAnythingThere(txns))
-    return `${none} left or saw anything but empty keys, so nothing could have been wrong.`;
-  // A transaction without a link to others can still contradict itself, or see what nobody wrote.
+    return `${none} wrote or read a non-empty value, so no anomaly could have been detected.`;
+  // A transaction with no dependencies can still be internally inconsistent or read a value that was never written.
   if (measurePower(txns, asked, keyAssumptions).planted > 0) return undefined;
-  return `${none} saw or overwrote what another one did, so nothing could have been wrong that ${asked.join(', ')} ${asked.length === 1 ? 'forbids' : 'forbid'}.`;
+  return `${none} read or overwrote another's writes, so no anomaly that ${asked.join(', ')} ${asked.length === 1 ? 'forbids' : 'forbid'} could have been detected.`;
 }
 
-/** Did a committed transaction write, or see a value? */
+/** Returns whether any committed transaction wrote or read a non-empty value. */
 function isAnythingThere({ f, v, of, type, kind }: Txns): boolean {
   const empty = kind === 'list-append' ? 0 : NIL;
   return f.some((each, m) => type[of[m] as number] === OK && (each === WRITE || v[m] !== empty));

@@ -1,6 +1,6 @@
 /**
- * Judges a history of transactions: columns, inference, components, cycles, models. No search can time out, so the
- * same history gets the same verdict on every machine.
+ * Analyzes a transactional history by inferring dependencies, finding components and classifying cycles. No step can
+ * time out, so a history gets the same verdict on every machine.
  */
 import type { Anomaly } from '../verdict.ts';
 import { type Cycle, findCycles } from './cycles.ts';
@@ -17,16 +17,16 @@ import type { KeyAssumption } from './version-order.ts';
 
 export interface Judged {
   readonly inference: Inference;
-  /** All nodes of the graph; in topological order if it has no cycle. */
+  /** All nodes of the graph, in topological order if it is acyclic. */
   readonly order: Int32Array;
   readonly cycles: Findings<Cycle>;
-  /** Number of anomalies by their exact names; cycles are counted by component. */
+  /** The number of anomalies of each exact type. Cycles are counted once per component. */
   readonly found: ReadonlyMap<string, number>;
-  /** Registers: result of the quick search for a serial order, if it was made before cycles were looked for. */
+  /** For registers, the result of the quick search for a serial order, if it ran before the cycle search. */
   readonly quick?: SerialOrder | undefined;
 }
 
-/** Finds all anomalies. `orderFirst`: a serial order is needed anyway, and if there is one there are no cycles. */
+/** Finds all anomalies. Set `orderFirst` if a serial order is needed anyway, because finding one rules out cycles. */
 export function judge(
   txns: Txns,
   assume: readonly KeyAssumption[] = [],
@@ -48,14 +48,14 @@ export function judge(
   return { inference, order, cycles, found, quick };
 }
 
-/** The anomalies that the models asked for forbid, with their evidence. */
+/** Returns the anomalies that the given models forbid, with their evidence. */
 export function anomaliesAgainst(
   models: readonly string[],
   { inference, cycles }: Judged,
 ): readonly Anomaly[] {
   const forbidden = forbiddenBy(models);
   const { session, realtime } = extensionsOf(models);
-  // If only real time was asked for, a cycle by processes is reported as one by real time.
+  // If only a real-time model was requested, report a process cycle as a real-time cycle.
   const nameOf = (type: string): string =>
     realtime && !session ? type.replace(/-process$/, '-realtime') : type;
   return mostTellingFirst([
@@ -68,7 +68,7 @@ export function anomaliesAgainst(
   ]);
 }
 
-/** Anomalies, from the one that refutes most models to the one that refutes fewest. */
+/** The anomaly types, from the one that violates the most models to the one that violates the fewest. */
 export const SEVERITY: readonly string[] = [
   'cyclic-versions',
   'duplicate-elements',
@@ -88,7 +88,7 @@ export const SEVERITY: readonly string[] = [
   'no-serial-order',
 ];
 
-/** One anomaly of each type, then a second one of each, and so on: a report shows only the first few. */
+/** Interleaves the anomalies by type in order of severity, because a report shows only the first few. */
 function mostTellingFirst(anomalies: readonly Anomaly[]): readonly Anomaly[] {
   const met = new Map<string, number>();
   return anomalies

@@ -1,25 +1,25 @@
 /**
- * list-append: the longest list that was read of a key gives the order of its versions (Elle §4). The appends of its
- * elements give ww edges. Appends that happened and are in no read are *late*: lists only grow, so they come after
- * all that was read.
+ * Derives the version order of each list-append key from its longest read (Elle §4). The appends of its elements yield
+ * ww edges. Committed appends that no read observed are called *late*: lists only grow, so they follow everything that
+ * was read.
  */
 import { FAIL, OK, READ, UNKNOWN, WRITE, listOf } from '../../history/columnar/txns.ts';
 import { WW } from './edges.ts';
 import { type Inference, KeyPairs, type OfKey, find, lastBefore } from './inference.ts';
 
 export interface ListOrder {
-  /** Micro-operations that appended the elements of the longest lists (places as in `listItems`); −1: nobody. */
+  /** The micro-operation that appended each element of `listItems`, or −1 if there is none. */
   readonly chain: Int32Array;
-  /** Per key: place of the first element that a failed transaction appended, from 1; 2^31 − 1: none. */
+  /** For each key, the 1-based position of the first element appended by an aborted transaction, or 2^31 − 1. */
   readonly firstFailed: Int32Array;
-  /** Per key: is there an element that nobody appended, or that occurs twice? */
+  /** Whether each key has an element that is duplicated or was never appended. */
   readonly suspicious: Uint8Array;
-  /** Per key: are there late appends, and of which transactions? Keys whose reads contradict each other have none. */
+  /** Whether each key has late appends, and their transactions. Keys with contradictory reads have none. */
   readonly isLate: Uint8Array;
   readonly late: OfKey;
 }
 
-/** One pass over the lists and one over the appends. Adds edges, and fills in `position` and `happened`. */
+/** Makes one pass over the lists and one over the appends. It adds edges and fills in `position` and `committed`. */
 export function orderLists(inference: Inference): ListOrder {
   const { keyNames, listItems } = inference.txns;
   const order = {
@@ -71,7 +71,10 @@ function orderList(
   }
 }
 
-/** Reads that are no prefix of the longest list do not show the order, but they show which transactions happened. */
+/**
+ * Reads that are not a prefix of the longest list say nothing about the order, but still show which transactions
+ * committed.
+ */
 function seeContradictions({ txns, writers, happened, contradicted }: Inference): void {
   const { f, key, v, of, type, odd } = txns;
   for (let m = 0; odd.length > 0 && m < f.length; m++) {
@@ -85,7 +88,7 @@ function seeContradictions({ txns, writers, happened, contradicted }: Inference)
   }
 }
 
-/** Late appends of transactions that happened; the other appends must be in the list as their transaction made them. */
+/** Collects the late appends of committed transactions, and checks that their other appends appear in program order. */
 function lateAppends(inference: Inference): Pick<ListOrder, 'isLate' | 'late'> {
   const { txns, happened, position, contradicted } = inference;
   const { n, first, end, f, key, v, keyNames } = txns;

@@ -1,7 +1,7 @@
 /**
- * list-append: checks the assumptions about each key. Its list gives the order of its versions, so a key violates an
- * assumption exactly where a version was seen or written, and later an older one. Appends that no read shows come
- * after all that were read; the assumption also orders them among themselves.
+ * Checks the key assumptions for list-append. A list determines its own version order, so a key violates an assumption
+ * exactly when an older version is read or written after a newer one. Unobserved appends follow all observed ones, and
+ * the assumption also orders them among themselves.
  */
 import { firstWhere } from '../../base/first-where.ts';
 import { NIL, OK } from '../../history/columnar/txns.ts';
@@ -17,10 +17,10 @@ import {
   versionsOf,
 } from './version-order.ts';
 
-/** An older version that was seen or written after a newer one. */
+/** An older version that was read or written after a newer one. */
 type Back = readonly [older: number, newer: number];
 
-/** Adds an anomaly for each key that goes back, and edges between appends that no read shows. */
+/** Adds an anomaly for each key whose versions regress, and edges between unobserved appends. */
 export function addListVersions(
   inference: Inference,
   { isLate, late }: Pick<ListOrder, 'isLate' | 'late'>,
@@ -30,7 +30,7 @@ export function addListVersions(
   const linearizable = assumed.includes('linearizable-keys');
   const cyclic: { key: number; cycle: Back }[] = [];
   for (const [key, touches] of touchesByKey(txns, happened)) {
-    // Its reads contradict each other, which is reported already.
+    // The key's reads contradict each other, which has already been reported.
     if (contradicted[key] === 1) continue;
     const place = placesOf(inference, key);
     const cycle =
@@ -44,7 +44,7 @@ export function addListVersions(
     for (const [key, is] of isLate.entries()) if (is === 1) unreadInTime(inference, late(key));
 }
 
-/** Place of a version in the order of the list; undefined: nobody appended it. */
+/** Returns a version's position in the list, or undefined if it was never appended. */
 type Place = (version: number) => number | undefined;
 
 function placesOf({ writers, position }: Inference, key: number): Place {
@@ -55,7 +55,7 @@ function placesOf({ writers, position }: Inference, key: number): Place {
   };
 }
 
-/** Finds a process that saw or wrote a version, and later an older one. */
+/** Finds a process that read or wrote a version and later an older one. */
 function backInProcess(
   { txns: { lane } }: Inference,
   touches: readonly Touch[],
@@ -75,7 +75,7 @@ function backInProcess(
   return undefined;
 }
 
-/** Finds a transaction with a version that had completed before one with an older version was invoked. */
+/** Finds a transaction that completed before one with an older version was invoked. */
 function backInTime(
   { txns }: Inference,
   touches: readonly Touch[],
@@ -84,7 +84,7 @@ function backInTime(
   const newestFirst = [...Map.groupBy(spansOf(touches, txns).values(), (s) => place(s.version))]
     .filter((each): each is [number, Span[]] => each[0] !== undefined)
     .toSorted(([x], [y]) => y - x);
-  // Of all newer versions the one that some transaction completed with first.
+  // Track the newer version whose transaction completed earliest.
   let newer: Span | undefined;
   for (const [, spans] of newestFirst) {
     for (const { version, last } of spans)
@@ -94,14 +94,14 @@ function backInTime(
   return undefined;
 }
 
-/** Orders appends that no read shows: one that had completed before another was invoked comes first. */
+/** Orders unobserved appends by real time. */
 function unreadInTime({ txns, edges }: Inference, late: Int32Array): void {
   const { type, completed, invoked } = txns;
   for (const a of late) {
     if (type[a] !== OK) continue;
     let bound = Infinity;
     const done = completed[a] as number;
-    // `late` is in the order of invocations.
+    // `late` is in invocation order.
     const next = firstWhere(late.length, (i) => (invoked[late[i] as number] as number) > done);
     for (let i = next; i < late.length; i++) {
       const b = late[i] as number;

@@ -19,25 +19,28 @@ const BAD = ['G0', 'G1a', 'G1c', 'lost-update', 'internal', 'G-single-item', 'G2
 );
 
 describe('consistency models', () => {
-  test.each(MODEL_NAMES)('%s can be refuted by something that is found', (name) => {
+  test.each(MODEL_NAMES)('%s can be violated by a detectable anomaly', (name) => {
     expect(refusal(name)).toBeUndefined();
     expect(BAD.some((anomaly) => refutedModels([anomaly]).has(mainName(name)))).toBe(true);
   });
 
-  test.each(BAD)('what holds in spite of %s is refuted by nothing that it refutes', (anomaly) => {
-    const refuted = refutedModels([anomaly]);
-    const kept = strongestKept(refuted, ['strict-serializable']);
-    expect(kept.filter((name) => refuted.has(name))).toEqual([]);
-    expect(kept.length > 0 || anomaly === 'G0').toBe(true);
-  });
-
-  test.each(['linearizable', 'sequential', 'causal', 'PRAM', 'monotonic-reads'])(
-    '%j has no rule, is refused, and who judges it is said',
-    (name) => expect(refusal(name)).toMatch(/no rule .*(ask for|--checker)/),
+  test.each(BAD)(
+    'a model that survives %s is not stronger than one that it violates',
+    (anomaly) => {
+      const refuted = refutedModels([anomaly]);
+      const kept = strongestKept(refuted, ['strict-serializable']);
+      expect(kept.filter((name) => refuted.has(name))).toEqual([]);
+      expect(kept.length > 0 || anomaly === 'G0').toBe(true);
+    },
   );
 
-  test.each(['serialisable', 'toString', ''])('%j is none', (name) =>
-    expect(refusal(name)).toContain('there is no consistency model'),
+  test.each(['linearizable', 'sequential', 'causal', 'PRAM', 'monotonic-reads'])(
+    'rejects %j, which has no rule, and suggests an alternative',
+    (name) => expect(refusal(name)).toMatch(/cannot be checked for transactions: use \S/),
+  );
+
+  test.each(['serialisable', 'toString', ''])('rejects the unknown model %j', (name) =>
+    expect(refusal(name)).toContain('unknown consistency model'),
   );
 
   test.each([
@@ -48,11 +51,11 @@ describe('consistency models', () => {
     ['G0-realtime', ['strong-read-uncommitted']],
     ['G-single-item-realtime', ['strong-snapshot-isolation']],
     ['internal', ['read-atomic']],
-  ])('%s refutes %j first of all', (anomaly, not) => {
+  ])('the weakest models that %s violates are %j', (anomaly, not) => {
     expect(judgeModels([anomaly]).not).toEqual(not);
   });
 
-  describe('each name is refuted by a history', () => {
+  describe('every model is violated by some history', () => {
     const judged = LEVELS.flatMap((level) =>
       TXN_KINDS.flatMap((kind) =>
         [1, 2, 3].map((seed) => {

@@ -1,20 +1,20 @@
 /**
- * From anomalies to consistency models: what each anomaly implies, which model forbids it, and which model is
- * stronger than which. Names are those of Elle; the hierarchy is that of Adya (1999), Bailis et al. (2013) and Cerone
- * et al. (2015).
+ * Maps anomalies to consistency models: what each anomaly implies, which models forbid it, and how the models are
+ * ordered by strength. The names follow Elle, and the hierarchy follows Adya (1999), Bailis et al. (2013) and Cerone et
+ * al. (2015).
  *
- * A model is accepted only if there is a rule that can refute it: a check that cannot fail proves nothing.
+ * A model is accepted only if some rule can refute it, because a check that cannot fail proves nothing.
  */
 import type { HistoryHeader } from '../../history/event.ts';
 import type { Consistency } from '../verdict.ts';
 
 interface ModelRule {
   readonly name: string;
-  /** Weaker models: what refutes one of them refutes this one too. */
+  /** The next weaker models. Anything that violates one of them also violates this one. */
   readonly over: readonly string[];
-  /** Anomalies that it forbids in addition to those that weaker models forbid. */
+  /** The anomalies that this model forbids in addition to those that weaker models forbid. */
   readonly forbids?: readonly string[];
-  /** Some histories violate this model without any rule noticing. */
+  /** Whether some violations of this model go undetected. */
   readonly incomplete?: true;
 }
 
@@ -60,7 +60,10 @@ const PLAIN = [
   },
 ] as const satisfies readonly ModelRule[];
 
-/** Models that also exist in strong forms, and the anomaly that these forbid with edges of processes or real time. */
+/**
+ * The models that have strong variants, each with the anomaly whose process and real-time extensions those variants
+ * forbid.
+ */
 const STRONG = {
   'read-uncommitted': 'G0',
   'read-committed': 'G1',
@@ -68,7 +71,7 @@ const STRONG = {
   serializable: 'G2',
 } as const;
 
-/** Other names of the models. */
+/** The aliases of each model. */
 const ALSO = {
   'read-uncommitted': ['PL-1'],
   'read-committed': ['PL-2'],
@@ -81,7 +84,7 @@ const ALSO = {
   'snapshot-isolation': ['PL-SI'],
   'update-serializable': ['PL-3U'],
   'repeatable-read': ['PL-2.99'],
-  // These demand the same, as long as a serial order has to explain what was read.
+  // These are equivalent, given that a serial order must explain all reads.
   serializable: ['PL-3', 'conflict-serializable', 'view-serializable', '1SR'],
   'strong-session-read-uncommitted': ['strong-session-PL-1'],
   'strong-session-read-committed': ['strong-session-PL-2'],
@@ -91,13 +94,13 @@ const ALSO = {
   'strong-serializable': ['strict-serializable', 'PL-SS'],
 } as const satisfies Readonly<Record<string, readonly string[]>>;
 
-/** A consistency model that histories of transactions can refute, by its name in Elle. */
+/** A consistency model that a transactional history can be checked against, named as in Elle. */
 export type ConsistencyModel =
   | (typeof PLAIN)[number]['name']
   | (typeof ALSO)[keyof typeof ALSO][number]
   | `strong-${'' | 'session-'}${keyof typeof STRONG}`;
 
-/** `strong-session-X` also respects the order within a process, `strong-X` also real time. */
+/** `strong-session-X` additionally respects process order, and `strong-X` respects real-time order. */
 function strongModels(): ModelRule[] {
   return Object.entries(STRONG).flatMap(([model, anomaly], i, all) => {
     const weaker = all.slice(0, i).at(-1)?.[0];
@@ -113,13 +116,13 @@ function strongModels(): ModelRule[] {
   });
 }
 
-/** Weaker models stand before stronger ones. */
+/** The rules, with weaker models before stronger ones. */
 const RULES: readonly ModelRule[] = [...PLAIN, ...strongModels()];
 const BY_NAME = new Map(RULES.map((rule) => [rule.name, rule]));
 for (const [name, also] of Object.entries(ALSO))
   for (const each of also) BY_NAME.set(each, BY_NAME.get(name) as ModelRule);
 
-/** What each anomaly implies, apart from its extensions. */
+/** The anomalies that each anomaly implies, ignoring extensions. */
 const IMPLIES: Readonly<Record<string, readonly string[]>> = {
   G0: ['G1c'],
   G1a: ['G1'],
@@ -140,14 +143,14 @@ const IMPLIES: Readonly<Record<string, readonly string[]>> = {
 
 export const DEFAULT_MODEL = 'strict-serializable';
 
-/** Every name that is accepted, synonyms included. */
+/** All accepted model names, including aliases. */
 export const MODEL_NAMES: readonly string[] = [...BY_NAME.keys()].toSorted();
 
 export function isConsistencyModel(name: string): boolean {
   return BY_NAME.has(name);
 }
 
-/** The models that the header of a history claims; undefined: none. */
+/** Returns the models that a history's header requests, if any. */
 export function modelsAsked({ consistencyModels }: HistoryHeader): readonly string[] | undefined {
   if (!Array.isArray(consistencyModels)) return undefined;
   const known = (consistencyModels as readonly unknown[]).filter(
@@ -156,35 +159,35 @@ export function modelsAsked({ consistencyModels }: HistoryHeader): readonly stri
   return known.length === 0 ? undefined : known;
 }
 
-/** Models of single objects, which Elle knows but never refutes. Other checks judge them, on single operations. */
+/** Single-object models that Elle knows but never refutes, each with the alternative to suggest. */
 const ELSEWHERE: ReadonlyMap<string, string> = new Map([
-  ['linearizable', 'ask for strict-serializable, or for serializable with --linearizable-keys'],
-  ['sequential', 'ask for strong-session-serializable'],
-  ['causal', 'ask for causal-cerone; of single operations --checker causal judges it'],
+  ['linearizable', 'use strict-serializable, or serializable with --linearizable-keys'],
+  ['sequential', 'use strong-session-serializable'],
+  ['causal', 'use causal-cerone, or --checker causal for single operations'],
   ...['PRAM', 'monotonic-reads', 'monotonic-writes', 'read-your-writes', 'writes-follow-reads'].map(
-    (name) => [name, `of single operations --checker ${name.toLowerCase()} judges it`] as const,
+    (name) => [name, `use --checker ${name.toLowerCase()} for single operations`] as const,
   ),
 ]);
 
-/** Why a name is not accepted; undefined: it is. */
+/** Explains why a model name is rejected, or returns undefined if it is accepted. */
 export function refusal(name: string): string | undefined {
   if (BY_NAME.has(name)) return undefined;
   const elsewhere = ELSEWHERE.get(name);
   return elsewhere === undefined
-    ? `there is no consistency model "${name}".`
-    : `there is no rule by which transactions could refute the consistency model "${name}": ${elsewhere}.`;
+    ? `unknown consistency model "${name}".`
+    : `the consistency model "${name}" cannot be checked for transactions: ${elsewhere}.`;
 }
 
-/** The name of an anomaly in two parts: its class, and `-process`, `-realtime` or nothing. */
+/** Splits an anomaly name into its class and its extension, which is `-process`, `-realtime` or empty. */
 export function partsOf(anomaly: string): readonly [base: string, extension: string] {
   const [, base = anomaly, extension = ''] = /^(.*?)(-process|-realtime)?$/.exec(anomaly) ?? [];
   return [base, extension];
 }
 
-/** Cycles also exist with edges of processes and of real time. */
+/** Matches the cycle anomalies, which also have process and real-time variants. */
 const CYCLE = /^G(?!1[ab]$)/;
 
-/** The anomalies with all that they imply. */
+/** Returns the anomalies together with everything that they imply. */
 export function impliedBy(anomalies: Iterable<string>): Set<string> {
   const closed = new Set<string>();
   const open = [...anomalies];
@@ -200,7 +203,7 @@ export function impliedBy(anomalies: Iterable<string>): Set<string> {
   return closed;
 }
 
-/** All refuted models, by their main names. */
+/** Returns the canonical names of all violated models. */
 export function refutedModels(anomalies: Iterable<string>): Set<string> {
   const closed = impliedBy(anomalies);
   const refuted = new Set<string>();
@@ -221,7 +224,7 @@ export function judgeModels(anomalies: Iterable<string>): Pick<Consistency, 'not
   };
 }
 
-/** What the anomalies say about the models asked for. `found`: number of anomalies of each type. */
+/** Summarizes what the anomalies imply for the requested models. `found` holds the count of each anomaly type. */
 export function consistencyOf(
   asked: readonly string[],
   found: Consistency['found'],
@@ -239,8 +242,8 @@ export function consistencyOf(
 }
 
 /**
- * The strongest models that are not refuted. Models about processes or real time count only if `asked` has such a
- * model: otherwise their anomalies were not looked for.
+ * Returns the strongest models that are not violated. Session and real-time models count only if one was requested,
+ * because their anomalies are not searched for otherwise.
  */
 export function strongestKept(refuted: ReadonlySet<string>, asked: readonly string[]): string[] {
   const { session, realtime } = extensionsOf(asked);
@@ -256,7 +259,7 @@ export function mainName(name: string): string {
   return BY_NAME.get(name)?.name ?? name;
 }
 
-/** All anomalies, implied ones included, that one of these models forbids. */
+/** Returns all anomalies that any of the models forbids, including implied ones. */
 export function forbiddenBy(models: readonly string[]): Set<string> {
   const wanted = new Set(models.map(mainName));
   const forbidden = new Set<string>();
@@ -268,13 +271,13 @@ export function forbiddenBy(models: readonly string[]): Set<string> {
   return forbidden;
 }
 
-/** Does the anomaly, or one that it implies, belong to the forbidden ones? */
+/** Returns whether the anomaly, or one that it implies, is forbidden. */
 export function refutes(anomaly: string, forbidden: ReadonlySet<string>): boolean {
   for (const implied of impliedBy([anomaly])) if (forbidden.has(implied)) return true;
   return false;
 }
 
-/** Is one of the models about processes, or about real time? */
+/** Returns whether any of the models constrains process order or real-time order. */
 export function extensionsOf(models: readonly string[]): { session: boolean; realtime: boolean } {
   const names = models.map(mainName);
   return {

@@ -1,9 +1,10 @@
 /**
- * rw-register: finds evidence for a history that has no strictly serial order but none of Elle's anomalies, since the
- * order of versions is not known. The evidence is a few of its transactions that have no such order among themselves.
+ * Finds evidence for an rw-register history that has no strict serial order but none of Elle's anomalies, which can
+ * happen because the version order is unknown. The evidence is a small set of transactions that have no such order
+ * among themselves.
  *
- * Leaving out transactions, together with the reads of what they wrote, cannot destroy an order. So if the rest has
- * none, the whole history has none.
+ * Removing transactions together with the reads of their writes preserves any serial order. If the remainder has none,
+ * neither does the whole history.
  */
 import { NIL, OK, READ, type Txns } from '../../history/columnar/txns.ts';
 import type { Anomaly } from '../verdict.ts';
@@ -14,25 +15,25 @@ import type { ShownStep } from './steps.ts';
 import { plain, shownTxns, unwritten } from './txn-text.ts';
 import { Writers } from './writers.ts';
 
-/** Name of the anomaly: the history is not strictly serializable. */
+/** The anomaly type for a history that is not strictly serializable but has no known cycle. */
 export const NO_SERIAL_ORDER = 'no-serial-order';
 
-/** Why one transaction comes before another. */
+/** The reason why one transaction must precede another. */
 type Reason = Pick<ShownStep, 'from' | 'to' | 'kind' | 'key' | 'why'>;
 
-/** First only this many transactions before and after the conflict are tried. */
+/** The initial number of transactions to try on each side of the conflict. */
 const NEAR = 32;
-/** At most this many attempts are made to leave something out. */
+/** The maximum number of shrinking attempts. */
 const TRIALS = 600;
 
-/** The evidence; `near`: a transaction at which the conflict was found. */
+/** Builds the evidence. `near` is a transaction at which the conflict was found. */
 export function noSerialOrder(txns: Txns, near: number): Anomaly {
   const core = smallest(around(txns, near));
   const operations = [...core.invoked];
   const steps = reasons(core);
   return {
     type: NO_SERIAL_ORDER,
-    why: `No serial order of ${core.n} transactions explains what they read and keeps real time. ${steps.map(({ why }) => why).join(' ')}`,
+    why: `No serial order of these ${core.n} transactions explains their reads while respecting real-time order. ${steps.map(({ why }) => why).join(' ')}`,
     operations,
     detail: {
       steps,
@@ -44,13 +45,13 @@ export function noSerialOrder(txns: Txns, near: number): Anomaly {
   };
 }
 
-/** Is it certain that there is no serial order? The graph of the history must have no anomaly. */
+/** Returns whether there is definitely no serial order. The dependency graph must be free of anomalies. */
 export function hasNone({ inference, order: walked }: Judged): boolean {
   const order = serialOrder(inference, walked);
   return 'missing' in order && order.missing === 'none';
 }
 
-/** Only these transactions, without their reads of what the others wrote. */
+/** Keeps only the selected transactions, dropping their reads of the others' writes. */
 function only(txns: Txns, keeps: (t: number) => boolean): Txns {
   const { f, v, of, key } = txns;
   const writers = new Writers(txns);
@@ -62,7 +63,10 @@ function only(txns: Txns, keeps: (t: number) => boolean): Txns {
   });
 }
 
-/** The transactions around `near` with those whose writes they read: the shortest such part without an order. */
+/**
+ * Returns the narrowest window around `near` that has no serial order, including the writers of the values that it
+ * reads.
+ */
 function around(txns: Txns, near: number): Txns {
   const { n, f, v, of, key } = txns;
   const writers = new Writers(txns);
@@ -80,7 +84,9 @@ function around(txns: Txns, near: number): Txns {
   return txns;
 }
 
-/** Leaves out halves, quarters, …, single transactions, then micro-operations, as long as the rest has no order. */
+/**
+ * Removes transactions in chunks of halving size, and then single micro-operations, as long as no serial order exists.
+ */
 function smallest(from: Txns): Txns {
   let now = from;
   let trials = 0;
@@ -97,7 +103,7 @@ function smallest(from: Txns): Txns {
   return now;
 }
 
-/** The history without one read, or without one write; undefined: somebody read that write. */
+/** Removes one micro-operation. Returns undefined if it is a write that some transaction read. */
 function withoutMicro(txns: Txns, gone: number): Txns | undefined {
   const { f, v, key } = txns;
   const isReader = (m: number): boolean =>
@@ -106,7 +112,7 @@ function withoutMicro(txns: Txns, gone: number): Txns | undefined {
   return keeping(txns, (m) => m !== gone);
 }
 
-/** All constraints that a serial order would have to keep. */
+/** Returns all constraints that a serial order would have to satisfy. */
 function reasons(txns: Txns): Reason[] {
   const { n, type, invoked, completed } = txns;
   const isBefore = (a: number, b: number): boolean =>
@@ -119,13 +125,13 @@ function reasons(txns: Txns): Reason[] {
         from: invoked[a] as number,
         to: invoked[b] as number,
         kind: 'realtime',
-        why: `${name(a)} had completed before ${name(b)} was invoked.`,
+        why: `${name(a)} completed before ${name(b)} was invoked.`,
       })),
   );
   return [...all.flatMap((t) => readings(txns, t)), ...inTime];
 }
 
-/** What the reads of a transaction say about the others that wrote the same keys. */
+/** Returns the constraints that a transaction's reads impose on the other writers of the same keys. */
 function readings(txns: Txns, t: number): Reason[] {
   const { first, end, f, v, key, of, invoked, keyNames } = txns;
   const said: Reason[] = [];
@@ -143,7 +149,7 @@ function readings(txns: Txns, t: number): Reason[] {
         to: me,
         kind: 'wr',
         key: on,
-        why: `${name(t)} read ${plain(txns.nameOf(v[m] as number))} of key ${on}, which ${name(writer)} had written${who === '' ? '' : `: ${who} wrote it too, but not between the two`}.`,
+        why: `${name(t)} read ${plain(txns.nameOf(v[m] as number))} from key ${on}, which ${name(writer)} wrote${who === '' ? '' : `, so ${who}, which also wrote that key, cannot come between them`}.`,
       });
     else if (v[m] === NIL)
       for (const other of others)
@@ -152,7 +158,7 @@ function readings(txns: Txns, t: number): Reason[] {
           to: invoked[other] as number,
           kind: 'rw',
           key: on,
-          why: `${name(t)} saw key ${on} ${unwritten(txns)}: it comes before ${name(other)}, which wrote it.`,
+          why: `${name(t)} read key ${on} ${unwritten(txns)}, so it precedes ${name(other)}, which wrote that key.`,
         });
   }
   return said;

@@ -1,11 +1,11 @@
-/** Sorts parts of a column of indices by a number for each index, without an array for each part. */
+/** Sorts ranges of an index array by integer keys, without allocating an array per range. */
 
 /** Up to this many entries, insertion sort is faster. */
 const FEW = 150;
-/** Longer parts are sorted by some bits at a time, the lowest first; from here on by more of them. */
+/** Longer ranges use an LSD radix sort, with wider digits above this length. */
 const MANY = 1 << 16;
 
-/** Fills `order[begin..end)` with these indices, sorted by their numbers in `by` (0 or more); equal ones keep order. */
+/** Fills `order[begin..end)` with the indices in that range, stably sorted by their non-negative keys in `by`. */
 export function orderPlaces(order: Int32Array, by: Int32Array, begin: number, end: number): void {
   if (end - begin > FEW) return orderMany(order, by, begin, end);
   for (let i = begin; i < end; i++) {
@@ -29,7 +29,7 @@ function orderMany(order: Int32Array, by: Int32Array, begin: number, end: number
   if (from !== part) part.set(from);
 }
 
-/** Fills `to` with the indices in `from`, sorted by some bits of their numbers; equal ones keep order. */
+/** Performs one stable radix sort pass from `from` to `to`. */
 function orderByBits(
   to: Int32Array,
   from: Int32Array,

@@ -1,14 +1,13 @@
 /**
- * Violations that can be planted into copies of a history. Each surely violates a model:
+ * The violations that the self-check injects into copies of a history. Each definitely violates some model:
  *
- * - *aborted read*: a transaction whose write was read turns out to have failed;
- * - *phantom*: a read sees a value that nobody wrote;
- * - *stale read*: a read misses a write that had completed before it began (real time); a register then looks as if
- *   never written;
- * - *overwritten read* (registers): a read sees a value that had been overwritten before it began;
- * - *lost update*: two transactions read one version, and both wrote;
- * - *torn read*: a transaction reads a key twice and sees it changed;
- * - *repeated element* (lists): a read sees the last element twice.
+ * - *aborted read*: a transaction whose write was read is marked as aborted;
+ * - *phantom*: a read returns a value that was never written;
+ * - *stale read*: a read misses a write that completed before it was invoked, so that a register appears unwritten;
+ * - *overwritten read* (registers): a read returns a value that was overwritten before it was invoked;
+ * - *lost update*: two transactions read the same version and both write;
+ * - *torn read*: a transaction reads a key twice and gets different values;
+ * - *repeated element* (lists): a read contains its last element twice.
  */
 import {
   FAIL,
@@ -24,20 +23,23 @@ import {
 } from '../../history/columnar/txns.ts';
 import type { Writers } from './writers.ts';
 
-/** Where to plant a violation. */
+/** The location at which to inject a violation. */
 export interface Spot {
   readonly writers: Writers;
-  /** Position in the history, from 0 to 1, from which a place is looked for; the search goes on from the beginning. */
+  /**
+   * The relative position in the history, from 0 to 1, at which the search for a location starts. The search wraps
+   * around.
+   */
   readonly place: number;
 }
 
 export interface Plant {
   readonly name: string;
-  /** The anomaly that it surely causes. */
+  /** The anomaly that the mutation is guaranteed to cause. */
   readonly causes: string;
-  /** Histories of this kind only; absent: of both. */
+  /** Restricts the mutation to one kind of history. */
   readonly kind?: TxnKind;
-  /** A copy with the violation; undefined: the history has no place for it. */
+  /** Returns a copy with the violation, or undefined if the history has no suitable location. */
   plant(txns: Txns, spot: Spot): Txns | undefined;
 }
 
@@ -61,12 +63,12 @@ const PLANTS: readonly Plant[] = [
   },
 ];
 
-/** The violations that fit histories of a kind. */
+/** Returns the mutations that apply to a kind of history. */
 export function plantsOf(kind: TxnKind): readonly Plant[] {
   return PLANTS.filter((plant) => (plant.kind ?? kind) === kind);
 }
 
-/** Committed transactions from a position on, then those before it. */
+/** Yields the committed transactions, starting at a relative position and wrapping around. */
 function* committed({ n, type }: Txns, place: number): Generator<number> {
   const begin = Math.floor(place * n);
   for (let i = 0; i < n; i++) {
@@ -75,7 +77,7 @@ function* committed({ n, type }: Txns, place: number): Generator<number> {
   }
 }
 
-/** Reads of committed transactions. */
+/** Yields the reads of committed transactions. */
 function* reads(txns: Txns, place: number): Generator<{ t: number; m: number }> {
   const { first, end, f, v } = txns;
   for (const t of committed(txns, place)) {
@@ -84,7 +86,7 @@ function* reads(txns: Txns, place: number): Generator<{ t: number; m: number }> 
   }
 }
 
-/** The write whose value a read saw last; −1: none. */
+/** Returns the most recent write that a read observed, or −1. */
 function source(txns: Txns, writers: Writers, m: number): number {
   const v = txns.v[m] as number;
   const key = txns.key[m] as number;
@@ -92,7 +94,7 @@ function source(txns: Txns, writers: Writers, m: number): number {
   return v <= 0 ? -1 : writers.of(key, longestOf(txns, key)[v - 1] as number);
 }
 
-/** Reads that saw what another transaction wrote, with that write. */
+/** Yields the reads that observed another transaction's write, together with that write. */
 function* readsOfOthers(
   txns: Txns,
   { writers, place }: Spot,
@@ -104,7 +106,7 @@ function* readsOfOthers(
   }
 }
 
-/** Had a committed before b was invoked? */
+/** Returns whether `a` committed before `b` was invoked. */
 function isBefore({ type, completed, invoked }: Txns, a: number, b: number): boolean {
   return type[a] === OK && (completed[a] as number) < (invoked[b] as number);
 }
@@ -115,7 +117,7 @@ function withV(txns: Txns, m: number, value: number): Txns {
   return { ...txns, v };
 }
 
-/** Adds an element to the list that a read saw. */
+/** Appends an element to the list that a read observed. */
 function withElement(txns: Txns, m: number, element: number): Txns {
   const odd = [...txns.odd, Int32Array.from([...listOf(txns, m), element])];
   return { ...withV(txns, m, -odd.length), odd };
@@ -150,7 +152,7 @@ function repeatedElement(txns: Txns, { place }: Spot): Txns | undefined {
   return undefined;
 }
 
-/** Takes from a read what another transaction had written before the read began: all of a register, or an element. */
+/** Makes a read miss a write that completed before it was invoked, by returning nil or dropping the last element. */
 function staleRead(txns: Txns, spot: Spot): Txns | undefined {
   for (const { t, m, writer } of readsOfOthers(txns, spot))
     if (isBefore(txns, writer, t))
@@ -158,10 +160,10 @@ function staleRead(txns: Txns, spot: Spot): Txns | undefined {
   return undefined;
 }
 
-/** Another write of the key is looked for among the micro-operations before, at most this many. */
+/** The number of preceding micro-operations to search for an older write of the key. */
 const BACK = 2000;
 
-/** Replaces the value of a read by an older one that had been overwritten before the read began. */
+/** Makes a read return an older value that was overwritten before the read was invoked. */
 function overwrittenRead(txns: Txns, spot: Spot): Txns | undefined {
   const { of, key, f } = txns;
   for (const { t, m, w, writer } of readsOfOthers(txns, spot)) {
@@ -178,7 +180,7 @@ function overwrittenRead(txns: Txns, spot: Spot): Txns | undefined {
   return undefined;
 }
 
-/** Gives two transactions that read and then wrote a key the same version to read. */
+/** Makes two transactions that read and then write a key read the same version. */
 function lostUpdate(txns: Txns, { writers, place }: Spot): Txns | undefined {
   const { first, end, f, key, v } = txns;
   const updates = new Map<number, number>();

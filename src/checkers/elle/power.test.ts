@@ -1,4 +1,4 @@
-/** Planted violations: all over the history, each of them found, at a bounded price. */
+/** The self-check must inject violations throughout the history and detect all of them at a bounded cost. */
 import { describe, expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
 import { OK, TXN_KINDS, type TxnKind, type Txns } from '../../history/columnar/txns.ts';
@@ -22,7 +22,7 @@ describe.each(TXN_KINDS)('%s', (kind) => {
   const plants = plantsOf(kind);
 
   test.each([100, 4000])(
-    '%i transactions: every kind is planted at three places, and found',
+    'with %i transactions, injects and detects every kind of violation at three positions',
     (n) => {
       const power = measurePower(serial(kind, n), ['strict-serializable']);
       expect(power).toEqual({ planted: 3 * plants.length, found: 3 * plants.length, missed: [] });
@@ -30,7 +30,7 @@ describe.each(TXN_KINDS)('%s', (kind) => {
   );
 
   test.each(plants.map((plant) => [plant.name, plant] as const))(
-    '%s is planted near the place that was asked for, and causes what it says',
+    'injects %s near the requested position and causes the declared anomaly',
     (_, { plant, causes }) => {
       const txns = serial(kind, 2000);
       const writers = new Writers(txns);
@@ -49,16 +49,16 @@ describe.each(TXN_KINDS)('%s', (kind) => {
     },
   );
 
-  test('only what the models forbid is planted', () => {
+  test('injects only violations that the models forbid', () => {
     const weak = measurePower(serial(kind, 500), ['read-uncommitted']);
-    // Of what is planted it forbids only an element that stands in a list twice.
+    // Of the injected violations, this model forbids only a duplicate list element.
     const repeated = kind === 'list-append' ? 3 : 0;
     expect(weak.planted).toBe(repeated);
     const committed = measurePower(serial(kind, 500), ['read-committed']);
     expect(committed.planted).toBe(6 + repeated);
   });
 
-  test('a valid history is valid for any of its keys; its columns keep their order', () => {
+  test('keeps a valid history valid and ordered when projected onto any keys', () => {
     const txns = serial(kind, 600);
     const keys = txns.keyNames.length;
     for (const [from, to] of [
@@ -71,7 +71,7 @@ describe.each(TXN_KINDS)('%s', (kind) => {
       expect(refutedModels(judge(part).found.keys()).size).toBe(0);
       expect(part.f.length).toBe(txns.key.filter((k) => k >= from && k < to).length);
       expect([...part.invoked]).toEqual([...part.invoked].toSorted((a, b) => a - b));
-      // Barriers say exactly who had completed before whom.
+      // The barriers must encode the real-time order exactly.
       let wrong = 0;
       for (let a = 0; a < part.n; a++)
         for (let b = 0; b < part.n; b++) {
@@ -85,7 +85,7 @@ describe.each(TXN_KINDS)('%s', (kind) => {
   });
 });
 
-/** Number of the first transaction that differs. */
+/** Returns the index of the first transaction that differs. */
 function firstChange(a: Txns, b: Txns): number {
   const m = a.v.findIndex((v, i) => v !== b.v[i]);
   return m >= 0 ? (a.of[m] as number) : a.type.findIndex((type, t) => type !== b.type[t]);

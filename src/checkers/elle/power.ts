@@ -1,7 +1,7 @@
 /**
- * Measures whether the checker would have found a violation. Violations are planted at the beginning, in the middle
- * and at the end of copies of the history, and the same checker judges them. Of a long history a copy holds only a
- * few keys, so that all trials together take less than the check.
+ * The self-check for transactions, which tests whether the checker would have detected a violation. It injects
+ * violations near the start, middle and end of copies of the history and runs the same checker on them. A copy of a
+ * long history contains only a few keys, so that all trials together cost less than the check.
  */
 import { minusOnes } from '../../base/int-list.ts';
 import type { Txns } from '../../history/columnar/txns.ts';
@@ -16,21 +16,21 @@ import { Writers } from './writers.ts';
 export interface Power {
   readonly planted: number;
   readonly found: number;
-  /** Names of the violations that were not found. */
+  /** The names of the violations that were not detected. */
   readonly missed: readonly string[];
 }
 
-/** Positions in the history at which violations are planted. */
+/** The relative positions in the history at which violations are injected. */
 const PLACES = [0.1, 0.5, 0.9] as const;
-/** A copy holds so many micro-operations; of a history that has no more, all. */
+/** The target number of micro-operations in a copy. Smaller histories are copied whole. */
 const SMALL = 2000;
 
-/** A part of the history for planting. */
+/** A part of the history to inject violations into. */
 interface Trial extends Spot {
   readonly txns: Txns;
 }
 
-/** Plants every kind of violation that the models forbid, wherever the history has a place for it. */
+/** Injects every kind of violation that the models forbid, wherever the history has a suitable location. */
 export function measurePower(
   txns: Txns,
   models: readonly string[],
@@ -52,7 +52,7 @@ export function measurePower(
     if (!refutes(causes, forbidden)) continue;
     const before = planted;
     for (const [j, trial] of trials.entries()) {
-      // If one key makes up much of the history, each kind is planted at one position only.
+      // If one key makes up much of the history, inject each kind at only one position.
       if (trial.txns.f.length > txns.f.length / 4 && isLong(txns) && j !== i % trials.length)
         continue;
       const copy = plant(trial.txns, trial);
@@ -69,7 +69,7 @@ function isLong({ f }: Txns): boolean {
   return f.length > SMALL;
 }
 
-/** Per key: the number of its micro-operations, and the indices of the first and the last. */
+/** For each key, the number of its micro-operations and the indices of the first and last. */
 interface Uses {
   readonly count: Int32Array;
   readonly first: Int32Array;
@@ -88,7 +88,7 @@ function usesOf({ key, keyNames }: Txns): Uses {
   return { count, first, last };
 }
 
-/** A copy with the keys that were first used around a position, as many as a trial needs. */
+/** Builds a copy with enough of the keys that were first used around a relative position. */
 function trialAt(txns: Txns, uses: Uses | undefined, place: number): Trial {
   if (uses === undefined) return { txns, place, writers: new Writers(txns) };
   const keys = txns.keyNames.length;

@@ -1,28 +1,31 @@
 /**
- * A growing graph of which transaction must come before which in a serial order that keeps real time. The serial
- * order gives each transaction a moment; its bounds are the events between which this moment must lie. An edge
- * tightens bounds: a transaction cannot come before its predecessor. An edge that follows from the bounds alone is
+ * An incremental graph of the precedence constraints on a serial order that respects real time. Such an order assigns
+ * each transaction a serialization point, and a node's bounds are the events between which that point must lie. Edges
+ * tighten the bounds, because a transaction cannot come before its predecessor. Edges that the bounds already imply are
  * not stored, so only edges between overlapping transactions are kept.
  */
 import { IntList, minusOnes } from '../../base/int-list.ts';
 import { OK } from '../../history/columnar/txns.ts';
 import type { Inference } from './inference.ts';
 
-/** A bound after every event. */
+/** A bound that is later than every event. */
 export const NEVER = 0x7fff_ffff;
 
-/** A state to which `undo` can return: the length of the trail and the number of edges, in one number. */
+/** A checkpoint for `undo`, which packs the length of the trail and the number of edges into one number. */
 export type Mark = number;
 const EDGES = 2 ** 27;
 
 export class Precedence {
-  /** Bounds per node (transactions, then hubs): its moment is after event `early` and before event `late`. */
+  /**
+   * The bounds of each node (transactions, then hubs). Its serialization point lies between the events `early` and
+   * `late`.
+   */
   readonly early: Int32Array;
   readonly late: Int32Array;
-  /** Nodes whose bounds changed, and edges that were added; the caller takes them out to follow them up. */
+  /** The worklists of nodes whose bounds changed and of new edges. The caller drains them to propagate the changes. */
   readonly moved = new IntList(1024);
   readonly fresh = new IntList(1024);
-  /** Must some node come before itself? `conflict` is the node where this was found last. */
+  /** Whether some node would have to precede itself. `conflict` is the node at which that was last detected. */
   contradicted = false;
   conflict = 0;
   readonly #from: IntList;
@@ -33,7 +36,7 @@ export class Precedence {
   readonly #in: Int32Array;
   readonly #raised = new IntList();
   readonly #lowered = new IntList();
-  /** Earlier bounds, two numbers each: the node, or for its late bound the complement; the value. */
+  /** The undo log of bounds. Each entry is the node (complemented for a late bound) followed by the previous value. */
   readonly #trail = new IntList();
   #trying = false;
   readonly #seen: Int32Array;
@@ -64,7 +67,7 @@ export class Precedence {
     this.moved.n = 0;
   }
 
-  /** Adds that x comes before y. */
+  /** Adds the constraint that x precedes y. */
   add(x: number, y: number): void {
     if (this.#isSure(x, y) || this.#has(x, y)) return;
     this.fresh.push(this.#link(x, y));
@@ -79,7 +82,9 @@ export class Precedence {
     return this.#to.a[edge] as number;
   }
 
-  /** The node and all overlapping nodes that come after it by edges. The result is reused by the next call. */
+  /**
+   * Returns the node and all overlapping nodes that are reachable from it. The result is overwritten by the next call.
+   */
   after(node: number): IntList {
     const { early } = this;
     const horizon = this.late[node] as number;
@@ -94,8 +99,8 @@ export class Precedence {
   }
 
   /**
-   * For an edge from `node` to `other`: `node` and all that come before it by edges, without those that end before
-   * `other` begins. If `other` is among them there is a cycle, a contradiction.
+   * For an edge from `node` to `other`, returns `node` and all its ancestors except those that end before `other`
+   * begins. Reaching `other` means that there is a cycle, which is recorded as a contradiction.
    */
   beforeOf(node: number, other: number): IntList {
     const { late } = this;
@@ -111,7 +116,7 @@ export class Precedence {
     return reached;
   }
 
-  /** From now on changes can be undone: returns a mark for `undo`. */
+  /** Enables undo logging and returns a checkpoint for `undo`. */
   mark(): Mark {
     this.#trying = true;
     return this.#trail.n * EDGES + this.#to.n;
@@ -136,7 +141,7 @@ export class Precedence {
     this.contradicted = false;
   }
 
-  /** First edge into a node; −1: none. `nextIn` gives the next edge into the same node. */
+  /** Returns the first edge into a node, or −1. `nextIn` iterates over the rest. */
   firstIn(node: number): number {
     return this.#in[node] as number;
   }
@@ -145,7 +150,7 @@ export class Precedence {
     return this.#nextIn.a[edge] as number;
   }
 
-  /** Do the bounds alone say that x comes before y? */
+  /** Returns whether the bounds alone imply that x precedes y. */
   #isSure(x: number, y: number): boolean {
     return (this.late[x] as number) < (this.early[y] as number);
   }
@@ -191,7 +196,7 @@ export class Precedence {
     this.#trail.push(before);
   }
 
-  /** Propagates bounds along the edges, until none changes or a node has no possible moment left. */
+  /** Propagates bounds along the edges until they reach a fixed point or become empty for some node. */
   #settle(): void {
     while (this.#raised.n > 0 && !this.contradicted) {
       const x = this.#raised.a[--this.#raised.n] as number;

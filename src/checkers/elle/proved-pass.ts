@@ -1,6 +1,6 @@
 /**
- * The verdict on a history in which no anomaly was found. A serial order that keeps real time proves every model. If
- * registers have no such order, strict serializability is refuted. Planted violations must be found.
+ * Builds the verdict for a history in which no anomaly was found. A serial order that respects real time proves every
+ * model, and a register history without one is not strictly serializable. The self-check must also pass.
  */
 import type { Txns } from '../../history/columnar/txns.ts';
 import type { Judged as JudgedPart, Verdict } from '../verdict.ts';
@@ -14,15 +14,15 @@ import { MOST } from './verify-no-serial-order.ts';
 import { verifySerialOrder } from './verify-serial-order.ts';
 import type { KeyAssumption } from './version-order.ts';
 
-/** The strongest model, strict serializability, by its main name. */
+/** The canonical name of the strongest model, strict serializability. */
 const STRICT = 'strong-serializable';
 
-/** Is strict serializability asked for, by any of its names? */
+/** Returns whether strict serializability was requested under any of its names. */
 export function isStrict(asked: readonly string[]): boolean {
   return asked.some((name) => mainName(name) === STRICT);
 }
 
-/** Judges a history without any anomaly that the models forbid, by looking for a serial order. */
+/** Completes the check of a history with no forbidden anomalies by searching for a serial order. */
 export function provedPass(
   judged: Judged,
   asked: readonly string[],
@@ -36,11 +36,11 @@ export function provedPass(
   part: JudgedPart,
 ): Verdict {
   const { txns } = judged.inference;
-  // For lists the anomalies decide strict serializability; for registers only a serial order does.
+  // For lists, the absence of anomalies proves strict serializability. For registers, only a serial order does.
   const decides = isStrict(asked) && txns.kind === 'rw-register';
   const possible = !refutedModels(judged.found.keys()).has(STRICT);
   const wanted = possible && (decides || !verdictOnly);
-  // Edges that come from assumptions about keys are no facts, so the order is looked for without them.
+  // Edges derived from key assumptions are not facts, so search for the order without them.
   const facts = wanted && keyAssumptions.length > 0 ? judge(txns) : judged;
   const order = wanted ? serialOrder(facts.inference, facts.order, facts.quick) : undefined;
   if (decides && order !== undefined && 'missing' in order && order.missing === 'none')
@@ -48,12 +48,12 @@ export function provedPass(
   if (verdictOnly) return { ...part, valid: true };
   const proof = proofOf(txns, order);
   if (proof.wrong !== undefined)
-    return broken(part, `The serial order does not hold: ${proof.wrong}.`);
+    return broken(part, `The serial order failed verification: ${proof.wrong}.`);
   const power = measurePower(txns, asked, keyAssumptions);
   if (power.found < power.planted)
     return broken(
       part,
-      `Of ${power.planted} violations planted into copies of the history the checker found only ${power.found} (missed: ${power.missed.join(', ')}).`,
+      `The self-check detected only ${power.found} of the ${power.planted} violations injected into copies of the history (missed: ${power.missed.join(', ')}).`,
     );
   return {
     ...part,
@@ -71,23 +71,23 @@ interface Proof {
   readonly wrong?: string | undefined;
 }
 
-/** What the serial order proves, in words. One that was replayed proves every model. */
+/** Describes what the serial order proves. An order that replays correctly proves every model. */
 function proofOf(txns: Txns, order: SerialOrder | undefined): Proof {
   if (order === undefined || 'missing' in order) {
-    const tried = order?.missing === 'unknown' ? 'was found' : 'keeps real time';
-    return { text: `no serial order ${tried}: not refuted, not proved` };
+    const tried = order?.missing === 'unknown' ? 'was found' : 'respects real time';
+    return { text: `no serial order ${tried}: neither refuted nor proved` };
   }
   const { found } = order;
   const events = new Int32Array(found.length);
   for (let i = 0; i < found.length; i++) events[i] = txns.invoked[found[i] as number] as number;
   return {
     wrong: verifySerialOrder(txns, found),
-    text: `serial order found and played through: ${STRICT} is proved`,
+    text: `serial order found and replayed: ${STRICT} is proved`,
     events,
   };
 }
 
-/** The verdict for registers without a serial order, though none of Elle's anomalies was found. */
+/** Builds the verdict for a register history that has no serial order but none of Elle's anomalies. */
 function withoutOrder(
   txns: Txns,
   asked: readonly string[],
@@ -101,16 +101,16 @@ function withoutOrder(
       ...part,
       valid: 'unknown',
       reason: 'budget',
-      why: `What reads and real time force has no serial order, but the fewest transactions found that show it are ${length}, and of more than ${MOST} not all orders can be tried.`,
+      why: `The constraints from reads and real time admit no serial order, but the smallest counterexample has ${length} transactions, and at most ${MOST} can be verified exhaustively.`,
     };
   const wrong = verifyAnomalies(txns, [anomaly]);
-  if (wrong !== undefined) return broken(part, `The evidence does not hold: ${wrong}.`);
+  if (wrong !== undefined) return broken(part, `The evidence failed verification: ${wrong}.`);
   const found = { ...part.consistency?.found, [NO_SERIAL_ORDER]: 1 };
   const consistency = consistencyOf(asked, found, part.consistency?.keyAssumptions);
   return { ...part, valid: false, anomalies: [anomaly], consistency };
 }
 
-/** The verdict if evidence does not hold: a bug in the checker, so nothing is said about the history. */
+/** Builds the unknown verdict for evidence that fails verification, which indicates a bug in the checker. */
 export function broken(part: JudgedPart, why: string): Verdict {
   return {
     ...part,

@@ -1,7 +1,6 @@
 /**
- * Answers many questions "can this node reach that one" exactly, 32 at a time: each is a bit that is passed on along
- * the edges, in a topological order close to time. Edges rarely span a long time, so only a short part of the order
- * has to be visited.
+ * Answers many reachability queries exactly, 32 at a time. Each query is a bit that is propagated along the edges in a
+ * topological order close to time order. Edges rarely span a long time, so only a short range of that order is visited.
  */
 import { IntList, minusOnes } from '../../base/int-list.ts';
 import { type Rows, rowsOf } from './components.ts';
@@ -10,20 +9,20 @@ import { Heap } from '../../base/heap.ts';
 
 export interface ReachQuery {
   readonly id: number;
-  /** Once one query of a group is answered with yes, the others are skipped. */
+  /** Once one query in a group succeeds, the others are skipped. */
   readonly group: number;
   readonly from: number;
   readonly to: number;
 }
 
 export interface ReachNodes {
-  /** Transaction of each node, which gives its time; −1: a hub or a barrier. */
+  /** The transaction of each node, which determines its time, or −1 for a hub or barrier. */
   readonly txn: Int32Array;
-  /** Group of each node; no edge leads from one group to another. */
+  /** The group of each node. No edge connects two groups. */
   readonly group: Int32Array;
 }
 
-/** The queries answered with yes; of a group there may be several from one batch. */
+/** Returns the queries whose target is reachable. One batch may yield several for the same group. */
 export function reachesAny(
   rows: Rows,
   mask: number,
@@ -70,7 +69,7 @@ export function reachesAny(
   return yes;
 }
 
-/** The graph of components, with the edges of the given nodes. */
+/** Builds the condensation graph from the edges of the given nodes. */
 function condense(
   rows: Rows,
   mask: number,
@@ -88,8 +87,8 @@ function condense(
 }
 
 /**
- * A topological order of the components of the given nodes that always takes the earliest available one (Kahn, with a
- * heap). `node`: the component at each place; `place`: the place of each component.
+ * Topologically sorts the components of the given nodes, always choosing the earliest available one (Kahn's algorithm
+ * with a heap). `node` maps positions to components, and `place` is its inverse.
  */
 function timeOrder(
   dag: Rows,

@@ -1,22 +1,22 @@
 /**
- * rw-register: in a serial order each version of a key is a block: its writer, then all its readers, then the next
- * version. So of two versions of a key one comes before the other as a whole. This class holds the versions of every
- * key and the bounds of their blocks.
+ * In a serial order of an rw-register history, each version of a key forms a block: its writer, followed by all its
+ * readers, followed by the next version. The blocks of one key therefore never interleave. This class holds the
+ * versions of every key and the bounds of their blocks.
  */
 import { minusOnes } from '../../base/int-list.ts';
 import { READ } from '../../history/columnar/txns.ts';
 import type { Inference } from './inference.ts';
 import type { Precedence } from './precedence.ts';
 
-/** A version is named by the micro-operation that wrote it: its transaction's last write of the key. */
+/** A version is identified by the micro-operation that wrote it, which is its transaction's last write to the key. */
 export class RegisterBlocks {
-  /** Per micro-operation: the version that it read from another transaction, or that it wrote; −1: none, or nil. */
+  /** The version that each micro-operation wrote or read from another transaction, or −1 for none or nil. */
   readonly versionOf: Int32Array;
-  /** Per version: its index in `versions`. Those of key k are at `start[k]` to `start[k + 1]`. */
+  /** The index of each version in `versions`. The versions of key k range from `start[k]` to `start[k + 1]`. */
   readonly place: Int32Array;
   readonly versions: Int32Array;
   readonly start: Int32Array;
-  /** Per version: index of its first reader in `readers`; its readers are consecutive. */
+  /** The index in `readers` of each version's first reader. A version's readers are contiguous. */
   readonly firstReader: Int32Array;
   readonly readers: Int32Array;
   readonly #inference: Inference;
@@ -63,17 +63,17 @@ export class RegisterBlocks {
     return this.#inference.txns.of[version] as number;
   }
 
-  /** The block begins before this event. */
+  /** Returns the latest event by which the block must have started. */
   first(version: number): number {
     return this.#graph.late[this.writer(version)] as number;
   }
 
-  /** The block begins after this event. */
+  /** Returns the earliest event after which the block can start. */
   begins(version: number): number {
     return this.#graph.early[this.writer(version)] as number;
   }
 
-  /** The block ends after this event. */
+  /** Returns the earliest event after which the block can end. */
   last(version: number): number {
     const { early } = this.#graph;
     let last = this.begins(version);
@@ -82,7 +82,7 @@ export class RegisterBlocks {
     return last;
   }
 
-  /** The block ends before this event. */
+  /** Returns the latest event by which the block must have ended. */
   over(version: number): number {
     const { late } = this.#graph;
     let over = this.first(version);

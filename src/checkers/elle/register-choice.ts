@@ -1,8 +1,8 @@
 /**
- * rw-register: chooses a total order of each key's versions where the history does not force one. Versions are placed
- * in the order of time, each after the ones placed before. Each choice is followed up; if it leads to a contradiction
- * the pair is swapped, and if that fails too the last choice before is taken back. Where the wrong choice lies too far
- * back to be found so, the search begins anew before that place and there applies all that is forced.
+ * Chooses a total order of each rw-register key's versions where the history does not force one. Versions are placed in
+ * time order, each after those already placed, and each choice is propagated. On a contradiction the pair is swapped,
+ * and if that also fails the search backtracks. If the wrong choice is too far back to be found this way, the search
+ * restarts before that point with full propagation.
  */
 import { IntList } from '../../base/int-list.ts';
 import { orderPlaces } from './order-places.ts';
@@ -10,19 +10,19 @@ import type { Mark } from './precedence.ts';
 import type { RegisterBlocks } from './register-blocks.ts';
 import type { RegisterOrder } from './register-order.ts';
 
-/** How long the search goes on at a place where it does not get further. */
+/** The limits on how long the search persists when it is stuck. */
 export interface Patience {
-  /** After so many choices were taken back it looks closer. */
+  /** The number of backtracks after which the search switches to full propagation. */
   readonly closer: number;
-  /** It then follows up everything about so many versions before and behind that place. */
+  /** The number of versions on each side of the stuck point that full propagation covers. */
   readonly near: number;
-  /** After so many it gives up; or after so many in all, and one more for each version. */
+  /** The search gives up after this many backtracks at one point, or in total after this many plus one per version. */
   readonly givesUp: number;
 }
 
 /**
- * `found`: an order was chosen. `none`: every choice leads to a contradiction. `unknown`: it gave up. `key`: the key of
- * each micro-operation.
+ * Returns `found` if an order was chosen, `none` if every choice leads to a contradiction, and `unknown` if the search
+ * gave up. `key` holds the key of each micro-operation.
  */
 export function chooseOrder(
   order: RegisterOrder,
@@ -35,10 +35,10 @@ export function chooseOrder(
   const turns = inTime(blocks);
   const made = new Choices();
   let [turn, place] = [0, placeOf[turns[0] as number] as number];
-  /** The furthest turn at which a choice was taken back, and how many were since. */
+  /** The furthest step at which the search backtracked, and the number of backtracks since then. */
   let [stuck, takenBack] = [-1, 0];
   let left = givesUp + turns.length;
-  /** Up to this turn everything is followed up. */
+  /** Full propagation stays enabled up to this step. */
   let closeUntil = -1;
   const put = (turned: boolean): boolean => {
     const [version, before] = [turns[turn] as number, versions[place - 1] as number];
@@ -55,7 +55,7 @@ export function chooseOrder(
     ({ turn, place } = made);
     return true;
   };
-  /** Begins anew some turns before, with all that is forced there; further back if that is a contradiction. */
+  /** Restarts some steps earlier with full propagation, going further back if that yields a contradiction. */
   const lookCloser = (): boolean => {
     closeUntil = stuck + near;
     const around = turns.subarray(Math.max(0, stuck - 2 * near), closeUntil);
@@ -88,17 +88,17 @@ export function chooseOrder(
 }
 
 /**
- * The stack of choices. Each says at which place the version stood, and whether it was left behind its predecessor or
- * (`turned`) put before it. One column for each field, since there are as many choices as versions.
+ * The stack of choices. Each records a version's position and whether it was swapped with its predecessor. It uses one
+ * column per field, because there are as many choices as versions.
  */
 class Choices {
-  /** The choice that was popped last; `turn` −1: there was none. */
+  /** The choice that was popped last. `turn` is −1 if the stack was empty. */
   turn = -1;
   place = 0;
   turned = false;
   mark: Mark = 0;
   readonly #turns = new IntList(1024);
-  /** The place; for a turned choice its complement. */
+  /** The position of each choice, complemented if it was swapped. */
   readonly #places = new IntList(1024);
   #marks = new Float64Array(1024);
 
@@ -113,7 +113,7 @@ class Choices {
     this.#marks[at] = mark;
   }
 
-  /** Takes the last choice into the fields above; false: there is none. */
+  /** Pops the last choice into the public fields. Returns false if the stack is empty. */
   pop(): boolean {
     const at = this.#turns.n - 1;
     if (at < 0) {
@@ -131,7 +131,7 @@ class Choices {
   }
 }
 
-/** All versions, in the order in which their blocks begin. */
+/** Returns all versions, sorted by the start of their blocks. */
 function inTime(blocks: RegisterBlocks): Int32Array {
   const { versions } = blocks;
   const [first, order] = [new Int32Array(versions.length), new Int32Array(versions.length)];

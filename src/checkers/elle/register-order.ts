@@ -1,10 +1,10 @@
 /**
- * rw-register: the order of versions that any strictly serial order must have.
+ * Derives the order of rw-register versions that every strict serial order must have.
  *
- * Version i of a key comes before version j as a whole as soon as one transaction of block i comes before one of
- * block j. Then all that wrote or read i come before the writer of j (Biswas and Enea, 2019, with real time). This
- * rule is applied until it yields nothing new. What it yields holds in every serial order, so a contradiction proves
- * that there is none.
+ * Version i of a key precedes version j as soon as any transaction in block i precedes one in block j. All writers and
+ * readers of i then precede the writer of j (Biswas and Enea, 2019, extended with real time). This rule is applied
+ * until it reaches a fixed point. Its conclusions hold in every serial order, so a contradiction proves that none
+ * exists.
  */
 import { IntList } from '../../base/int-list.ts';
 import type { Inference } from './inference.ts';
@@ -16,29 +16,35 @@ export class RegisterOrder {
   readonly #inference: Inference;
   readonly #graph: Precedence;
   readonly #blocks: RegisterBlocks;
-  /** By place in `versions`: versions of the key up to here end before `#over`, the rest begin after `#begins`. */
+  /**
+   * For each index in `versions`, the latest end among the key's versions up to it, and the earliest start among those
+   * from it on.
+   */
   readonly #over: Int32Array;
   readonly #begins: Int32Array;
-  /** Work space for one key, by place: where the blocks begin, their versions, and places sorted by the beginning. */
+  /** Scratch space for sorting one key: the start of each block, its version, and the sorted indices. */
   readonly #first: Int32Array;
   readonly #unsorted: Int32Array;
   readonly #byFirst: Int32Array;
-  /** Versions and transactions still to be followed up. */
+  /** The worklists of versions and transactions that still need propagation. */
   readonly #versions = new IntList(1024);
   readonly #isWaiting: Uint8Array;
   readonly #sources = new IntList(1024);
   readonly #isSource: Uint8Array;
-  /** Per key: the version that the current transaction wrote. It is valid only if `#ownOf` names that transaction. */
+  /**
+   * The version of each key that the current transaction wrote. An entry is valid only if `#writtenBy` names that
+   * transaction.
+   */
   readonly #own: Int32Array;
   readonly #ownOf: Int32Array;
   readonly #reached = new IntList();
-  /** Per version: may there be another one of the key whose order to it does not follow from bounds? */
+  /** Whether each version may have a sibling whose relative order does not follow from the bounds. */
   readonly #isOpen: Uint8Array;
   #choosing = false;
   readonly #always: boolean;
   #thorough: boolean;
 
-  /** `thorough`: apply the rule until it yields nothing new; else only direct contradictions are found. */
+  /** If `thorough` is set, the rule is applied to a fixed point. Otherwise only direct contradictions are detected. */
   constructor(inference: Inference, graph: Precedence, blocks: RegisterBlocks, thorough: boolean) {
     const { f, n, keyNames } = inference.txns;
     this.#inference = inference;
@@ -57,7 +63,7 @@ export class RegisterOrder {
     this.#ownOf = new Int32Array(keyNames.length).fill(-1);
   }
 
-  /** Applies what is forced from the start. False: there is a contradiction, so no serial order exists. */
+  /** Propagates the initial constraints. Returns false on a contradiction, which means that no serial order exists. */
   begin(): boolean {
     const { versions } = this.#blocks;
     if (!this.#thorough) return this.#settle();
@@ -67,15 +73,15 @@ export class RegisterOrder {
     return this.#settle();
   }
 
-  /** Sorts the versions of every key by their beginning. From now on changes can be undone. */
+  /** Sorts the versions of every key by start time. Changes can be undone from this point on. */
   arrange(): void {
     this.#choosing = true;
     for (let k = 0; k < this.#inference.txns.keyNames.length; k++) this.#arrange(k);
   }
 
   /**
-   * Applies what is forced about these versions, the last one first, and is thorough until `stopFollowing`. False: a
-   * contradiction.
+   * Fully propagates the constraints on these versions, last one first, and stays thorough until `stopPropagating`.
+   * Returns false on a contradiction.
    */
   followUp(versions: Int32Array): boolean {
     this.#thorough = true;
@@ -90,7 +96,7 @@ export class RegisterOrder {
     this.#thorough = this.#always;
   }
 
-  /** Tries to put one version before another. Returns a mark for `undo`; undefined: it leads to a contradiction. */
+  /** Tries to order one version before another. Returns a checkpoint for `undo`, or undefined on a contradiction. */
   attempt(before: number, after: number): Mark | undefined {
     const mark = this.#graph.mark();
     this.#order(before, after);
@@ -99,7 +105,7 @@ export class RegisterOrder {
     return undefined;
   }
 
-  /** Has nothing changed since the mark? */
+  /** Returns whether nothing has changed since the checkpoint. */
   isAsAt(mark: Mark): boolean {
     return this.#graph.mark() === mark;
   }
@@ -111,7 +117,7 @@ export class RegisterOrder {
     this.#versions.n = this.#sources.n = 0;
   }
 
-  /** Sorts the versions of a key by the beginning of their blocks. */
+  /** Sorts the versions of a key by the start of their blocks. */
   #arrange(k: number): void {
     const { versions, start, place } = this.#blocks;
     const [begin, end] = [start[k] as number, start[k + 1] as number];
@@ -130,7 +136,7 @@ export class RegisterOrder {
     for (let p = end - 1; p >= begin; p--) this.#beginsAt(p, end);
   }
 
-  /** Swaps the version at a place with the next one. */
+  /** Swaps the version at index `p` with the next one. */
   swap(p: number): void {
     const { versions, place, start } = this.#blocks;
     const [a, b] = [versions[p] as number, versions[p + 1] as number];
@@ -163,7 +169,7 @@ export class RegisterOrder {
     this.#sources.push(t);
   }
 
-  /** Follows up all changes until there is none left. False: a contradiction. */
+  /** Propagates all pending changes. Returns false on a contradiction. */
   #settle(): boolean {
     const graph = this.#graph;
     const { moved, fresh } = graph;
@@ -186,7 +192,7 @@ export class RegisterOrder {
     return false;
   }
 
-  /** Follows up a node whose bounds changed. */
+  /** Handles a node whose bounds changed. */
   #moved(t: number): void {
     const { first, end, n } = this.#inference.txns;
     if (t >= n) return;
@@ -196,11 +202,11 @@ export class RegisterOrder {
     }
   }
 
-  /** Follows up a new edge. */
+  /** Handles a new edge. */
   #joined(e: number): void {
     const [source, target] = [this.#graph.sourceOf(e), this.#graph.targetOf(e)];
     const { early, late } = this.#graph;
-    // Bounds are passed on along edges, so all nodes of a cycle have the same bounds.
+    // Bounds propagate along edges, so all nodes on a cycle have the same bounds.
     const mayClose = early[source] === early[target] && late[source] === late[target];
     if (!this.#thorough && !mayClose) return;
     const before = this.#graph.beforeOf(source, target);
@@ -208,13 +214,13 @@ export class RegisterOrder {
       if ((before.a[i] as number) < this.#isSource.length) this.#ask(before.a[i] as number);
   }
 
-  /** Orders this version and others of the key as their bounds require. */
+  /** Orders this version relative to the key's other versions, as far as their bounds require. */
   #byTime(version: number): void {
     const { versions, start, place } = this.#blocks;
     const k = this.#inference.txns.key[version] as number;
     const p = place[version] as number;
     const begins = this.#blocks.begins(version);
-    // While choices can be undone, a version may become open again.
+    // While choices can be undone, a version may become unordered again.
     if (!this.#choosing) this.#isOpen[version] = 0;
     for (let q = p - 1; q >= (start[k] as number) && (this.#over[q] as number) >= begins; q--)
       this.#compare(versions[q] as number, version);
@@ -232,12 +238,12 @@ export class RegisterOrder {
     if (!isBefore && !isAfter) this.#isOpen[a] = this.#isOpen[b] = 1;
   }
 
-  /** Orders versions that come after those of a transaction because edges lead to them. */
+  /** Orders a transaction's versions before those that are reachable from it through edges. */
   #byEdges(t: number): void {
     if (!this.#writes(t)) return;
     const { key, first, end, n } = this.#inference.txns;
     const after = this.#graph.after(t);
-    // Copied, since the next steps query the graph again.
+    // Copy the result, because the following steps query the graph again.
     this.#reached.n = 0;
     for (let i = 1; i < after.n; i++) this.#reached.push(after.a[i] as number);
     for (let i = 0; i < this.#reached.n; i++) {
@@ -252,7 +258,7 @@ export class RegisterOrder {
     }
   }
 
-  /** Did the transaction write a version whose order is still open? Notes all such versions. */
+  /** Records the versions that the transaction wrote whose order is still open, and returns whether there are any. */
   #writes(t: number): boolean {
     const { key, first, end } = this.#inference.txns;
     let any = false;
@@ -265,7 +271,7 @@ export class RegisterOrder {
     return any;
   }
 
-  /** Puts one block before another: all transactions of the first come before the writer of the second. */
+  /** Orders one block before another, so that all transactions in the first precede the writer of the second. */
   #order(before: number, after: number): void {
     const { readers, firstReader } = this.#blocks;
     const writer = this.#blocks.writer(after);

@@ -1,4 +1,4 @@
-/** Serial orders: found exactly where there is one, and played through; none is told only with evidence. */
+/** A serial order must be found and replayed exactly when one exists, and its absence must come with evidence. */
 import { describe, expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import { random } from '../../base/random.ts';
@@ -34,7 +34,7 @@ function small(i: number, kind: TxnKind): HistoryEvent[] {
 }
 
 describe.each(TXN_KINDS)('%s', (kind) => {
-  test('small histories: an order is found iff there is one, by trying them all', () => {
+  test('finds an order for a small history if and only if brute force does', () => {
     const met = { found: 0, none: 0 };
     for (let i = 0; i < CASES; i++) {
       const events = small(i, kind);
@@ -58,12 +58,12 @@ describe.each(TXN_KINDS)('%s', (kind) => {
   });
 
   test.each([
-    ['few keys for ever', { keys: 3, clients: 12, microsMax: 3 }],
+    ['a few long-lived keys', { keys: 3, clients: 12, microsMax: 3 }],
     ['many clients on many keys', { keys: 30, clients: 60, microsMax: 4, writesPerKey: 32 }],
     ['one key', { keys: 1, clients: 10, microsMax: 1 }],
-    ['many unknown outcomes', { keys: 5, clients: 10, microsMax: 4, crashed: 5 }],
+    ['many indeterminate transactions', { keys: 5, clients: 10, microsMax: 4, crashed: 5 }],
     ['long transactions', { keys: 8, clients: 10, microsMax: 12 }],
-  ])('of a serial store the pass is proved: %s', (_, shape) => {
+  ])('proves the history of a serial store valid: %s', (_, shape) => {
     const options = { kind, level: 'serial', crashed: 0.5, aborted: 2, txns: 4000 } as const;
     const events = runStore(random('serial-order/large'), { ...options, ...shape });
     const verdict = judgeTxns(columnsOf(events, kind));
@@ -72,7 +72,7 @@ describe.each(TXN_KINDS)('%s', (kind) => {
   });
 });
 
-test('of a store that shows old versions Elle finds nothing; a few transactions show it, in a long history too', () => {
+test('finds a small counterexample for a store with stale reads that Elle misses, even in a long history', () => {
   let shown = 0;
   for (const txns of [40, 400, 4000])
     for (let i = 0; i < 8; i++) {
@@ -91,7 +91,7 @@ test('of a store that shows old versions Elle finds nothing; a few transactions 
       expect(anomaly.operations.length).toBeLessThan(8);
       expect(judgeTxns(columns, { verdictOnly: true }).valid).toBe(false);
       expect(judgeTxns(columns, { consistencyModels: ['serializable'] }).valid).toBe(true);
-      // One less of them has an order.
+      // Removing any one transaction makes the rest serializable.
       const { operations } = anomaly;
       for (const gone of operations)
         expect(
@@ -103,7 +103,7 @@ test('of a store that shows old versions Elle finds nothing; a few transactions 
   expect(shown).toBeGreaterThan(5);
 });
 
-test('a search that looks closer at once finds an order exactly where one that never does finds it', () => {
+test('finds the same orders with and without immediate full propagation', () => {
   const met = { found: 0, none: 0 };
   for (let i = 0; i < CASES; i++) {
     const r = random(`closer/${i}`);

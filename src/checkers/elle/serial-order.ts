@@ -1,6 +1,6 @@
 /**
- * A serial order of the transactions that happened: a topological order of all edges, real time included. It proves
- * strict serializability once `verify-serial-order.ts` has replayed it.
+ * Finds a serial order of the committed transactions, as a topological order of all dependency and real-time edges.
+ * Once `verify-serial-order.ts` has replayed it, it proves strict serializability.
  */
 import { IntList } from '../../base/int-list.ts';
 import type { Inference } from './inference.ts';
@@ -11,8 +11,8 @@ import { type Patience, chooseOrder } from './register-choice.ts';
 import { RegisterOrder } from './register-order.ts';
 
 /**
- * `found`: the numbers of the transactions in order. `missing`: there is no order (`none`), or none was found
- * (`unknown`); `near` is a transaction at which this showed.
+ * `found` lists the transaction indices in order. `missing` is `none` if no order exists and `unknown` if the search
+ * gave up, and `near` is the transaction at which that happened.
  */
 export type SerialOrder =
   | { readonly found: Int32Array }
@@ -21,9 +21,9 @@ export type SerialOrder =
 const PATIENCE: Patience = { closer: 100, near: 20, givesUp: 10_000 };
 
 /**
- * Finds a serial order; the edges must have no cycle. Linear for lists: their reads show all versions, so any order
- * that fits the edges will do (`walked`, from the judgement). Linear for registers too, unless choices have to be
- * taken back. `quick`: the result of `quickOrder`, if it was called already.
+ * Finds a serial order of an acyclic graph. For lists this takes linear time, because reads reveal all versions and the
+ * topological order `walked` suffices. For registers it is also linear unless the search backtracks. `quick` is the
+ * result of an earlier call to `quickOrder`, if any.
  */
 export function serialOrder(
   inference: Inference,
@@ -37,7 +37,7 @@ export function serialOrder(
     : first;
 }
 
-/** Keeps of all nodes the transactions that happened. */
+/** Filters an order of nodes down to the committed transactions. */
 function those({ txns, happened }: Inference, order: Int32Array): Int32Array {
   const found = new Int32Array(txns.n);
   let n = 0;
@@ -49,8 +49,8 @@ function those({ txns, happened }: Inference, order: Int32Array): Int32Array {
 }
 
 /**
- * Looks for an order of registers, and follows up what a choice forces only where it is stuck, which is enough for most
- * histories. If it finds one, the edges have no cycle.
+ * Searches for an order of a register history, using full propagation only where it gets stuck. This suffices for most
+ * histories, and success implies that the graph is acyclic.
  */
 export function quickOrder(inference: Inference, patience = PATIENCE): SerialOrder {
   return chosenOrder(inference, false, patience);
@@ -71,8 +71,8 @@ function chosenOrder(inference: Inference, thorough: boolean, patience: Patience
 }
 
 /**
- * All nodes by their latest moments, which keeps real time, and of equal ones each behind those that come before it by
- * edges. Undefined: there is a cycle.
+ * Sorts all nodes by their late bounds, which respects real time, and breaks ties by the edges. Returns undefined if
+ * there is a cycle.
  */
 function topological(graph: Precedence): Int32Array | undefined {
   const { late } = graph;
@@ -85,13 +85,13 @@ function topological(graph: Precedence): Int32Array | undefined {
 
 const [PENDING, PLACED] = [1, 2];
 
-/** Places nodes one behind the other. */
+/** Builds a topological order one node at a time. */
 class Placing {
   readonly order: IntList;
   readonly #graph: Precedence;
-  /** Per node: `PENDING` while those before it are placed, `PLACED`, or 0. */
+  /** The state of each node: 0, `PENDING` while its predecessors are being placed, or `PLACED`. */
   readonly #state: Uint8Array;
-  /** The nodes that are pending: each has to come before the one below it. */
+  /** The stack of pending nodes, each of which must precede the one below it. */
   readonly #path = new IntList();
 
   constructor(graph: Precedence) {
@@ -100,7 +100,7 @@ class Placing {
     this.#state = new Uint8Array(graph.late.length);
   }
 
-  /** Places a node behind all that come before it by edges. False: one of them is the node itself. */
+  /** Places a node after all its ancestors. Returns false if there is a cycle. */
   place(node: number): boolean {
     if (this.#state[node] !== PLACED) this.#path.push(node);
     while (this.#path.n > 0) {
@@ -119,7 +119,7 @@ class Placing {
     return true;
   }
 
-  /** A node that comes before this one by an edge and is not placed yet; −1: there is none. */
+  /** Returns a predecessor of the node that has not been placed yet, or −1. */
   #missing(node: number): number {
     const graph = this.#graph;
     for (let e = graph.firstIn(node); e >= 0; e = graph.nextIn(e)) {

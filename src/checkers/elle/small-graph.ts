@@ -1,4 +1,4 @@
-/** The large components as a graph of its own, in which edges of real time and of processes are stored too. */
+/** The nontrivial components as a separate graph, in which real-time and process edges are stored explicitly. */
 import { minusOnes } from '../../base/int-list.ts';
 import { OK, type Txns } from '../../history/columnar/txns.ts';
 import { type Rows, rowsOf } from './components.ts';
@@ -6,9 +6,9 @@ import { Edges, HUB, PROCESS, REALTIME } from './edges.ts';
 
 export interface SmallGraph {
   readonly rows: Rows;
-  /** Transaction of each node; −1: a hub or a barrier. */
+  /** The transaction of each node, or −1 for a hub or barrier. */
   readonly txn: Int32Array;
-  /** Index of the large component that each node is in. */
+  /** The index of the component that contains each node. */
   readonly group: Int32Array;
   readonly groups: number;
 }
@@ -22,7 +22,7 @@ export function smallGraph(txns: Txns, rows: Rows, large: readonly Int32Array[])
   const global = new Int32Array(nodes);
   let next = 0;
   for (const [g, members] of large.entries())
-    // Sorted by number, so that transactions are in the order of time.
+    // Sort by index so that transactions stay in time order.
     for (const x of members.toSorted()) {
       local[x] = next;
       group[next] = g;

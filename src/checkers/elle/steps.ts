@@ -1,6 +1,6 @@
 /**
- * Finds the reason for an edge again, from the two transactions that it joins. So nothing has to be stored for the
- * millions of edges that are never shown.
+ * Reconstructs the reason for an edge from the two transactions that it connects, so that nothing has to be stored for
+ * the millions of edges that are never reported.
  */
 import type { Value } from '../../base/operation.ts';
 import type { CycleEdge } from './cycle-paths.ts';
@@ -11,20 +11,20 @@ import { unwritten } from './txn-text.ts';
 
 export type StepKind = 'ww' | 'wr' | 'rw' | 'process' | 'realtime';
 
-/** An edge with its reason, in the terms of the history. */
+/** An edge with its explanation, in terms of the history's keys and values. */
 export interface ShownStep {
-  /** Event numbers of the invocations. */
+  /** The event indices of the two invocations. */
   readonly from: number;
   readonly to: number;
   readonly kind: StepKind;
   readonly key?: number | string;
-  /** What the earlier transaction wrote (ww, wr) or saw last (rw); null: nothing yet. */
+  /** The value that the earlier transaction wrote (ww, wr) or last observed (rw). It is null for an empty key. */
   readonly value?: Value;
-  /** ww, rw: what the later transaction wrote. */
+  /** For ww and rw edges, the value that the later transaction wrote. */
   readonly next?: Value;
-  /** No read shows the later transaction's append, so it comes after all that was read. */
+  /** Set if no read observed the later transaction's append, which therefore follows everything that was read. */
   readonly unread?: true;
-  /** No read shows the earlier transaction's append either; the assumption about the key orders the two by time. */
+  /** Set if no read observed the earlier append either, so that the key assumption orders the two by real time. */
   readonly neither?: true;
   readonly why: string;
 }
@@ -37,7 +37,7 @@ interface Reason {
   readonly neither?: true;
 }
 
-/** The edge in words; `a` and `b` are the names of its transactions. */
+/** Explains an edge. `a` and `b` are the names of its transactions. */
 export function explainStep(
   inference: Inference,
   { from, to, kind }: CycleEdge,
@@ -47,17 +47,21 @@ export function explainStep(
   const { txns } = inference;
   const ends = { from: txns.invoked[from] as number, to: txns.invoked[to] as number };
   if (kind === PROCESS)
-    return { ...ends, kind: 'process', why: `${a} and ${b} are of one process, in this order.` };
+    return { ...ends, kind: 'process', why: `${a} preceded ${b} in the same process.` };
   if (kind === REALTIME)
     return {
       ...ends,
       kind: 'realtime',
-      why: `${a} had completed (event ${txns.completed[from]}) before ${b} was invoked (event ${txns.invoked[to]}).`,
+      why: `${a} completed (event ${txns.completed[from]}) before ${b} was invoked (event ${txns.invoked[to]}).`,
     };
   const word = kind === WW ? 'ww' : kind === WR ? 'wr' : 'rw';
   const reason = reasonOf(inference, from, to, kind);
   if (reason === undefined)
-    return { ...ends, kind: word, why: `${a} comes before ${b} (no reason was found again).` };
+    return {
+      ...ends,
+      kind: word,
+      why: `${a} precedes ${b} (the reason could not be reconstructed).`,
+    };
   const { key, value, next, unread, neither } = reason;
   const named = {
     key: txns.keyNames[key] as number | string,
@@ -78,25 +82,25 @@ function sentence(
 ): string {
   const [seen, written] = [text(value), text(next)];
   const lists = txns.kind === 'list-append';
-  const nobody = `${b} appended ${written}, and no read shows it: it comes after all that was read`;
+  const nobody = `${b} appended ${written}, which no read observed, so it follows everything that was read`;
   switch (word) {
     case 'wr':
       return lists
-        ? `${b} saw ${seen} in key ${key}, which ${a} had appended.`
-        : `${b} read ${seen} of key ${key}, which ${a} had written.`;
+        ? `${b} observed ${seen} in key ${key}, which ${a} appended.`
+        : `${b} read ${seen} from key ${key}, which ${a} wrote.`;
     case 'ww':
       if (neither)
-        return `${a} had completed its append of ${seen} to key ${key} before ${b} appended ${written}; no read shows either.`;
+        return `${a} completed its append of ${seen} to key ${key} before ${b} appended ${written}; no read observed either.`;
       if (unread) return `${a} appended ${seen} to key ${key}; ${nobody}.`;
       return lists
         ? `${b} appended ${written} to key ${key} after ${a}'s ${seen}.`
-        : `${b} wrote ${written} to key ${key}, which comes after ${a}'s ${seen}.`;
+        : `${b} wrote ${written} to key ${key} after ${a}'s ${seen}.`;
     case 'rw': {
-      const saw = value === null ? 'empty' : `up to ${seen}`;
-      if (unread) return `${a} saw key ${key} ${saw}; ${nobody}.`;
+      const saw = value === null ? 'as empty' : `up to ${seen}`;
+      if (unread) return `${a} read key ${key} ${saw}; ${nobody}.`;
       return lists
-        ? `${a} saw key ${key} ${saw}; ${b} appended ${written} after that.`
-        : `${a} saw ${value === null ? `key ${key} ${unwritten(txns)}` : `${seen} in key ${key}`}; ${b} wrote ${written} to it, which comes later.`;
+        ? `${a} read key ${key} ${saw}; ${b} appended ${written} after that.`
+        : `${a} read ${value === null ? `key ${key} ${unwritten(txns)}` : `${seen} from key ${key}`}; ${b} wrote ${written} to it afterwards.`;
     }
   }
 }
@@ -121,7 +125,9 @@ function* micros(txns: Txns, t: number, f: number): Generator<number> {
     if (txns.f[m] === f) yield m;
 }
 
-/** `to` read what `from` wrote: of a list the last element that `to` did not append itself. */
+/**
+ * Finds a value written by `from` that `to` read. For a list, this is the last element that `to` did not append itself.
+ */
 function readFrom({ txns, writers }: Inference, from: number, to: number): Reason | undefined {
   for (const m of micros(txns, to, READ)) {
     const key = txns.key[m] as number;
@@ -138,7 +144,7 @@ function readFrom({ txns, writers }: Inference, from: number, to: number): Reaso
   return undefined;
 }
 
-/** Both appended to a key: the closest pair of elements, or the last element and an append that no read shows. */
+/** Finds a key that both appended to, preferring the closest pair of elements over an unobserved append. */
 function listWrites(inference: Inference, from: number, to: number): Reason | undefined {
   const { txns, position } = inference;
   let best: (Reason & { gap: number }) | undefined;
@@ -159,7 +165,7 @@ function listWrites(inference: Inference, from: number, to: number): Reason | un
   return best;
 }
 
-/** Are the two ordered by time because keys are assumed to be linearizable? */
+/** Returns whether the two are ordered by real time under the linearizable-keys assumption. */
 function areInTime({ txns, versions }: Inference, from: number, to: number): boolean {
   return (
     versions?.assumed.includes('linearizable-keys') === true &&
@@ -168,7 +174,7 @@ function areInTime({ txns, versions }: Inference, from: number, to: number): boo
   );
 }
 
-/** Did the append happen without any read showing it? */
+/** Returns whether the append committed but was never observed. */
 function isUnread(
   { txns: { of, key }, position, happened, contradicted }: Inference,
   append: number,
@@ -180,7 +186,7 @@ function isUnread(
   );
 }
 
-/** `from` read a list to which `to` appended later. */
+/** Finds a list that `from` read and that `to` appended to later. */
 function listOverwritten(inference: Inference, from: number, to: number): Reason | undefined {
   const { txns, position, writers } = inference;
   let best: (Reason & { gap: number }) | undefined;
@@ -208,7 +214,7 @@ function lastPlace({ position, writers }: Inference, key: number, value: number)
   return w < 0 || position[w] === 0 ? -1 : (position[w] as number);
 }
 
-/** `from` read (rw) or wrote (ww) a version that comes before one that `to` wrote. */
+/** Finds a version that `from` read (rw) or wrote (ww) and that precedes one that `to` wrote. */
 function registerNext(
   { txns, versions }: Inference,
   from: number,

@@ -1,4 +1,4 @@
-/** Random histories of transactions, from a small store that really runs them at some isolation level. */
+/** Generates random transactional histories by running them on a small store at a given isolation level. */
 import type { Value } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import type { HistoryEvent } from '../../history/event.ts';
@@ -15,10 +15,10 @@ export interface StoreOptions {
   readonly clients: number;
   readonly keys: number;
   readonly microsMax: number;
-  /** In a hundred transactions: outcomes that stay unknown, and failures. */
+  /** The percentages of indeterminate and aborted transactions. */
   readonly crashed: number;
   readonly aborted: number;
-  /** New keys after so many writes of one. Default: never. */
+  /** The number of writes after which a key is replaced by a new one. By default, keys are never replaced. */
   readonly writesPerKey?: number;
 }
 
@@ -27,19 +27,19 @@ type State = Map<number, Value>;
 interface Client {
   name: number;
   micros: [string, number, Value][];
-  /** Micro-operations done; −1: idle. */
+  /** The number of micro-operations executed, or −1 if the client is idle. */
   at: number;
   snapshot: State;
   begun: number;
   writes: [string, number, Value][];
 }
 
-/** The events of one run. */
+/** Returns the events of one run. */
 export function runStore(r: Random, o: StoreOptions): HistoryEvent[] {
   return [...storeEvents(r, o)];
 }
 
-/** The same one by one, for runs that are too long to be kept. */
+/** Yields the events of one run, for runs that are too long to keep in memory. */
 export function storeEvents(r: Random, o: StoreOptions): Generator<HistoryEvent> {
   return new Store(r, o).run();
 }
@@ -48,7 +48,7 @@ class Store {
   readonly #r: Random;
   readonly #o: StoreOptions;
   #events = 0;
-  /** Of the last step. */
+  /** The events produced by the last step. */
   readonly #new: HistoryEvent[] = [];
   readonly #versions: State[] = [new Map()];
   readonly #written = new Map<number, number>();
@@ -186,7 +186,7 @@ class Store {
   }
 }
 
-/** One read changed: an element lost, two exchanged, or a value of another time. */
+/** Corrupts one read by dropping an element, swapping two, or substituting a value from another time. */
 export function corrupt(r: Random, events: readonly HistoryEvent[]): HistoryEvent[] {
   const reads = events.flatMap(({ type, value }, e) =>
     type === 'ok'

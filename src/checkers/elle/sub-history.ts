@@ -1,14 +1,13 @@
-/** Reduces a history to some of its micro-operations. A valid history stays valid without some of its keys. */
+/** Restricts a history to a subset of its micro-operations. A valid history stays valid when keys are removed. */
 import { IntList, minusOnes } from '../../base/int-list.ts';
 import type { Txns } from '../../history/columnar/txns.ts';
 
-/** Indices of micro-operations, from the first up to (not including) the second. */
+/** A half-open range of micro-operation indices. */
 export type Stretch = readonly [from: number, to: number];
 
 /**
- * Only the keys numbered `from` up to `to` (in the order in which they are first met), without transactions that have
- * nothing left. `within`: the part of the history that holds all of their micro-operations, which is passed over
- * once.
+ * Projects the history onto the keys with IDs from `from` up to `to`, dropping transactions that become empty. `within`
+ * must cover all micro-operations on those keys, and is scanned once.
  */
 export function projected(
   txns: Txns,
@@ -26,7 +25,7 @@ export function projected(
   };
 }
 
-/** Only the micro-operations for which `keeps` is true. */
+/** Keeps only the micro-operations for which `keeps` returns true. */
 export function keeping(
   txns: Txns,
   keeps: (m: number) => boolean,
@@ -41,7 +40,7 @@ export function keeping(
     begin = Math.min(begin, of[m] as number);
     end = Math.max(end, (of[m] as number) + 1);
   }
-  // Transactions get new numbers. `number` maps one that is left out to the next one that is kept.
+  // Renumber the transactions. `number` maps a dropped transaction to the next one that is kept.
   const count = Math.max(0, end - begin);
   const [first, last] = [minusOnes(count), new Int32Array(count)];
   for (let i = 0; i < micros.n; i++) {
@@ -90,7 +89,7 @@ function listsOf(
   };
 }
 
-/** Barriers that still separate something; those before the same transaction become one. */
+/** Keeps the barriers that still separate transactions, merging those that precede the same one. */
 function barriersOf(
   { barrierOf, barrierFirst }: Txns,
   ts: Int32Array,
@@ -98,7 +97,7 @@ function barriersOf(
 ): Pick<Txns, 'barrierOf' | 'barrierFirst'> {
   const barriers = new IntList();
   const renamed = new Map<number, number>();
-  // Sorted, since several transactions share a barrier.
+  // Sort the barriers, because several transactions can share one.
   const met = ts.map((t) => barrierOf[t] as number).toSorted();
   for (const barrier of met) {
     if (barrier < 0 || renamed.has(barrier)) continue;

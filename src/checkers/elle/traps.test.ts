@@ -1,4 +1,7 @@
-/** What other checkers of transactions fell into: nil lists, reads that were never answered, values of any sort, histories without anything. */
+/**
+ * Tests edge cases that have caused bugs in other transaction checkers: nil lists, reads without a result, unusual
+ * value types and empty histories.
+ */
 import { describe, expect, test } from 'vitest';
 import type { Value } from '../../base/operation.ts';
 import { random } from '../../base/random.ts';
@@ -34,7 +37,7 @@ function changed(
 
 const found = (txns: Txns): Record<string, number> => Object.fromEntries(judge(txns).found);
 
-test('a list that is nil is the empty list', () => {
+test('treats a nil list as empty', () => {
   let bad = 0;
   for (let seed = 0; seed < 60; seed++) {
     const events = store(seed, 'list-append');
@@ -51,7 +54,7 @@ test('a list that is nil is the empty list', () => {
 });
 
 describe.each(TXN_KINDS)('%s', (kind) => {
-  test('what reads of an unknown outcome say is not believed, nor those of a failure', () => {
+  test('ignores the read results of indeterminate and aborted transactions', () => {
     let changes = 0;
     for (let seed = 0; seed < 60; seed++) {
       const events = store(seed, kind);
@@ -74,7 +77,7 @@ describe.each(TXN_KINDS)('%s', (kind) => {
     ['lists', (v) => [v]],
     ['a mixture', (v) => (Number(v) % 2 === 0 ? v : `${Number(v)}`)],
   ];
-  test.each(renamed)('values that are %s are judged like small numbers', (_, name) => {
+  test.each(renamed)('checks values that are %s in the same way as small numbers', (_, name) => {
     const rename = (v: Value): Value =>
       v === null ? null : Array.isArray(v) ? (v as readonly Value[]).map(name) : name(v);
     for (let seed = 0; seed < 40; seed++) {
@@ -85,7 +88,7 @@ describe.each(TXN_KINDS)('%s', (kind) => {
     }
   });
 
-  test('keywords as values and keys, in EDN, by either reader', () => {
+  test('accepts EDN keywords as keys and values with both readers', () => {
     let fasts = 0;
     for (let seed = 0; seed < 40; seed++) {
       const events = store(seed, kind);
@@ -102,11 +105,11 @@ describe.each(TXN_KINDS)('%s', (kind) => {
   });
 
   test.each<[string, readonly unknown[][]]>([
-    ['nothing at all', []],
-    ['transactions of nothing', [[], []]],
-    ['writes alone', [[[kind === 'list-append' ? 'append' : 'w', 1, 1]]]],
-    ['reads of what nobody wrote', [[['r', 1, null]], [['r', 2, null]]]],
-  ])('%s: unknown, not a pass', (_, values) => {
+    ['an empty history', []],
+    ['empty transactions', [[], []]],
+    ['only writes', [[[kind === 'list-append' ? 'append' : 'w', 1, 1]]]],
+    ['reads of values that were never written', [[['r', 1, null]], [['r', 2, null]]]],
+  ])('returns unknown rather than valid for %s', (_, values) => {
     const events = values.flatMap((value, i) =>
       (['invoke', 'ok'] as const).map((type, at): HistoryEvent => ({
         index: 2 * i + at,
@@ -121,7 +124,7 @@ describe.each(TXN_KINDS)('%s', (kind) => {
   });
 });
 
-/** The history as Jepsen writes it, with a keyword for every key and value. */
+/** Formats the history as Jepsen EDN, using a keyword for every key and value. */
 function ednOf(events: readonly HistoryEvent[]): string {
   const word = (v: Value): string =>
     v === null

@@ -1,7 +1,7 @@
 /**
- * The slow, obvious twin of the checker for a handful of transactions: every pair is looked at by the
- * definition, every simple cycle with every choice of edges is walked; and serializability by trying
- * every order.
+ * A slow reference implementation of the checker for a handful of transactions. It derives edges for every pair from
+ * the definitions, enumerates every simple cycle with every choice of edges, and tests serializability by trying every
+ * order.
  */
 import type { Value } from '../../base/operation.ts';
 import type { HistoryEvent } from '../../history/event.ts';
@@ -13,7 +13,7 @@ interface Txn {
   readonly index: number;
   readonly process: number | string;
   readonly type: 'ok' | 'info' | 'fail';
-  /** Event of the completion. */
+  /** The event index of the completion. */
   readonly end: number;
   readonly micros: readonly MicroOp[];
 }
@@ -39,7 +39,7 @@ function txnsOf(events: readonly HistoryEvent[]): Txn[] {
 
 type Kind = 'ww' | 'wr' | 'rw' | 'process' | 'realtime';
 
-/** All edges, by the definition. */
+/** Derives all edges directly from the definitions. */
 function edgesOf(txns: readonly Txn[], kind: TxnKind): Map<string, Set<Kind>> {
   const edges = new Map<string, Set<Kind>>();
   const add = (a: Txn | undefined, b: Txn | undefined, by: Kind): void => {
@@ -85,7 +85,7 @@ function edgesOf(txns: readonly Txn[], kind: TxnKind): Map<string, Set<Kind>> {
   return edges;
 }
 
-/** Did a committed transaction of others read the value? */
+/** Returns whether another committed transaction read the value. */
 function isSeen(ok: readonly Txn[], key: Value, value: Value): boolean {
   return ok.some(({ micros }) => micros.some(([f, k, v]) => f === 'r' && k === key && v === value));
 }
@@ -149,7 +149,10 @@ function listEdges(
   }
 }
 
-/** In the order of completion: a list grows as long as each extends it; one that does not must be longer. */
+/**
+ * Returns the longest list, scanning in completion order. A list that does not extend the current one replaces it only
+ * if it is longer.
+ */
 function longestOf(readers: readonly { t: Txn; value: Value }[]): readonly Value[] {
   let grown: readonly Value[] = [];
   const others: (readonly Value[])[] = [];
@@ -162,7 +165,7 @@ function longestOf(readers: readonly { t: Txn; value: Value }[]): readonly Value
   return others.reduce((a, b) => (b.length > a.length ? b : a), grown);
 }
 
-/** Names of all cycles there are, by walking every simple one with every choice of edges. */
+/** Returns the classes of all cycles, by enumerating every simple cycle with every choice of edges. */
 export function twinCycles(events: readonly HistoryEvent[], kind: TxnKind): Set<string> {
   const txns = txnsOf(events).filter(({ type }) => type !== 'fail');
   const edges = edgesOf(txnsOf(events), kind);
@@ -199,14 +202,14 @@ function name(kinds: readonly Kind[], found: Set<string>): void {
     );
 }
 
-/** Is there an order of the transactions that explains everything, by trying them all? */
+/** Returns whether any order of the transactions explains all reads, by brute force. */
 export function bruteSerial(
   events: readonly HistoryEvent[],
   kind: TxnKind,
   realtime: boolean,
 ): boolean {
   const txns = txnsOf(events).filter(({ type }) => type !== 'fail');
-  // Without real time every transaction may stand anywhere: as if all were open until the end.
+  // Without real-time constraints, any order is allowed, as if all transactions were concurrent.
   const judged = realtime ? events : atOnce(events);
   const index = new Map(txns.map((t, i) => [t, realtime ? t.index : i]));
   const attempt = (order: Txn[]): boolean => {
@@ -224,7 +227,7 @@ export function bruteSerial(
   return attempt([]);
 }
 
-/** All invocations first, then all completions. */
+/** Reorders the events so that all invocations precede all completions. */
 function atOnce(events: readonly HistoryEvent[]): HistoryEvent[] {
   const txns = txnsOf(events).filter(({ type }) => type !== 'fail');
   const invokes = txns.map((t, i): HistoryEvent => ({
@@ -244,7 +247,7 @@ interface Recorded {
   readonly end: HistoryEvent | undefined;
 }
 
-/** What is wrong with the order (event numbers of invocations), or undefined. */
+/** Replays an order of invocation indices and describes the first problem, if any. */
 function playOrder(
   events: readonly HistoryEvent[],
   order: readonly number[],
@@ -256,24 +259,24 @@ function playOrder(
   let latestInvocation = -1;
   for (const index of order) {
     const txn = recorded.get(index);
-    if (txn === undefined) return `there is no transaction of event ${index}`;
-    if (placed.has(index)) return `the transaction of event ${index} stands there twice`;
+    if (txn === undefined) return `there is no transaction at event ${index}`;
+    if (placed.has(index)) return `the transaction at event ${index} appears twice`;
     placed.add(index);
     const { end } = txn;
-    if (end?.type === 'fail') return `the transaction of event ${index} failed`;
+    if (end?.type === 'fail') return `the transaction at event ${index} failed`;
     if (end?.type === 'ok' && end.index < latestInvocation)
-      return `the transaction of event ${index} had completed before another one was invoked that stands before it`;
+      return `the transaction at event ${index} completed before a preceding one was invoked`;
     latestInvocation = Math.max(latestInvocation, index);
     const wrong = play(txn, state, kind);
-    if (wrong !== undefined) return `the transaction of event ${index} ${wrong}`;
+    if (wrong !== undefined) return `the transaction at event ${index} ${wrong}`;
   }
   for (const [index, { end }] of recorded)
     if (end?.type === 'ok' && !placed.has(index))
-      return `the committed transaction of event ${index} is missing`;
+      return `the committed transaction at event ${index} is missing`;
   return undefined;
 }
 
-/** Invocations with their completions, by event number. */
+/** Pairs invocations with their completions, keyed by event index. */
 function recordedOf(events: readonly HistoryEvent[]): Map<number, Recorded> {
   const recorded = new Map<number, { invoke: HistoryEvent; end: HistoryEvent | undefined }>();
   const open = new Map<number | string, { invoke: HistoryEvent; end: HistoryEvent | undefined }>();
@@ -293,7 +296,7 @@ function recordedOf(events: readonly HistoryEvent[]): Map<number, Recorded> {
 
 type Micro = readonly [f: string, key: Value, value: Value];
 
-/** Micro-operations, as far as they are known; an operation on one key is a transaction of one. */
+/** Returns the known micro-operations. A single-key operation counts as a transaction of one. */
 function microsOf({ invoke, end }: Recorded): readonly Micro[] {
   const known = end?.type === 'ok' ? end : invoke;
   if (invoke.f === 'txn') return (known.value ?? []) as unknown as readonly Micro[];
@@ -308,7 +311,7 @@ function play(txn: Recorded, state: Map<string, Value>, kind: string): string | 
     if (f === 'append') (state.has(key) ? (now as Value[]) : stored(state, key)).push(value);
     else if (f === 'w') state.set(key, value);
     else if (txn.end?.type === 'ok' && !same(value ?? (kind === 'list-append' ? [] : null), now))
-      return `read ${JSON.stringify(value)} of key ${key}, where there was ${JSON.stringify(now)}`;
+      return `read ${JSON.stringify(value)} from key ${key}, which held ${JSON.stringify(now)}`;
   }
   return undefined;
 }

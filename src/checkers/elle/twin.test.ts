@@ -1,4 +1,4 @@
-/** Fast against slow on small random histories. */
+/** Compares the checker with the reference implementation on small random histories. */
 import { describe, expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import { random } from '../../base/random.ts';
@@ -50,7 +50,7 @@ function cyclesAmong(names: Iterable<string>): string[] {
 }
 
 describe('small random histories', () => {
-  test('classes of cycles are those of all simple cycles', () => {
+  test('finds the same cycle classes as exhaustive enumeration', () => {
     const met = new Map<string, number>();
     for (let i = 0; i < CASES; i++) {
       const { kind, events } = makeCase(i);
@@ -59,12 +59,12 @@ describe('small random histories', () => {
       expect(found, `case ${i}: ${JSON.stringify(events)}`).toEqual(slow);
       for (const name of slow) met.set(name, (met.get(name) ?? 0) + 1);
     }
-    // A class that never occurs is not tested.
+    // Require each class to occur, because it would otherwise go untested.
     for (const name of ['G0', 'G1c', 'G-single-item', 'G2-item', 'G-single-item-realtime'])
       expect(met.get(name) ?? 0, name).toBeGreaterThan(3);
   });
 
-  test('what has a serial order is not refuted; a list without one is', () => {
+  test('accepts serializable histories and rejects list histories without a serial order', () => {
     let serial = 0;
     let broken = 0;
     for (let i = 0; i < CASES; i++) {
@@ -85,7 +85,7 @@ describe('small random histories', () => {
     expect(Math.min(serial, broken)).toBeGreaterThan(CASES / 10);
   });
 
-  test('a store never breaks what it promises', () => {
+  test('never reports a violation of the isolation level that a store provides', () => {
     const promises: Partial<Record<Level, string>> = {
       serial: 'strong-serializable',
       si: 'snapshot-isolation',
@@ -93,7 +93,7 @@ describe('small random histories', () => {
     };
     for (let i = 0; i < CASES; i++) {
       const { kind, level, damaged, events } = makeCase(i, 30);
-      // Lists of that store show own appends before they have their place.
+      // In that store, a list shows a transaction's own appends before their position is decided.
       if (kind === 'list-append' && level === 'rc') continue;
       const promised = damaged ? undefined : promises[level];
       if (promised === undefined) continue;
@@ -105,7 +105,7 @@ describe('small random histories', () => {
   });
 
   test.each([[[]], [['wfr-keys']], [['sequential-keys']], [['linearizable-keys']]] as const)(
-    'a serial store is valid under %j, and every pass and every piece of evidence holds',
+    'accepts a serial store under %j and verifies every verdict',
     (assumed) => {
       const verdicts = new Map<string, number>();
       for (let i = 0; i < CASES / 2; i++) {
@@ -124,7 +124,7 @@ describe('small random histories', () => {
     },
   );
 
-  test('linearizable keys of lists: refuted where a key by itself has no order that keeps real time', () => {
+  test('rejects linearizable-keys for lists exactly when a single key is not linearizable', () => {
     const met = { broken: 0, fine: 0 };
     for (let i = 0; i < CASES; i += 2) {
       const { kind, events } = makeCase(i, 8);
@@ -144,7 +144,7 @@ describe('small random histories', () => {
     expect(Math.min(met.broken, met.fine)).toBeGreaterThan(CASES / 20);
   });
 
-  test('evidence that was tampered with is refused', () => {
+  test('rejects tampered evidence', () => {
     let tampered = 0;
     for (let i = 0; i < CASES / 4; i++) {
       const { kind, events } = makeCase(i, 15);

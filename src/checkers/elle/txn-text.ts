@@ -1,11 +1,11 @@
-/** Transactions as text for people. */
+/** Formats transactions for display. */
 import type { Value } from '../../base/operation.ts';
 import { FAIL, OK, READ, type Txns, UNKNOWN, listOf } from '../../history/columnar/txns.ts';
 
-/** A transaction of an anomaly, in the terms of the history. */
+/** A transaction involved in an anomaly, in terms of the history's keys and values. */
 export interface ShownTxn {
   readonly name: string;
-  /** Event numbers; null: it never completed. */
+  /** The event indices of the invocation and completion. `completed` is null if it never completed. */
   readonly event: number;
   readonly completed: number | null;
   readonly end: 'ok' | 'fail' | 'info';
@@ -14,7 +14,7 @@ export interface ShownTxn {
   readonly micros: readonly string[];
 }
 
-/** The transactions of an anomaly, named T1, T2 and so on. */
+/** Describes the transactions of an anomaly, naming them T1, T2 and so on. */
 export function shownTxns(txns: Txns, ts: readonly number[]): ShownTxn[] {
   const { invoked, completed, type, lane, processes } = txns;
   return ts.map((t, i) => {
@@ -41,33 +41,33 @@ function microTexts(txns: Txns, t: number): string[] {
   return parts;
 }
 
-/** What was written, or read from a register, as text. */
+/** Formats the value of a write or a register read. */
 export function valueText({ seen, v, nameOf }: Txns, m: number): string {
   return plain(nameOf((seen ?? v)[m] as number));
 }
 
-/** A value as text. */
+/** Formats a value, without quotes for strings. */
 export function plain(value: Value): string {
   return value === null ? 'nil' : typeof value === 'string' ? value : JSON.stringify(value);
 }
 
-/** Only this many elements of a long list are shown. */
+/** The maximum number of list elements to show. */
 const SHOWN = 8;
 
-/** What a read saw; of a long list only the end. */
+/** Formats the result of a read, showing only the end of a long list. */
 export function readText(txns: Txns, m: number): string {
   if (txns.v[m] === UNKNOWN) return '?';
   if (txns.kind === 'rw-register') return valueText(txns, m);
   return listText(txns, listOf(txns, m));
 }
 
-/** A list as text; of a long one only the end. */
+/** Formats a list, showing only the end of a long one. */
 export function listText(txns: Txns, list: Int32Array): string {
   const shown = Array.from(list.slice(-SHOWN), (value) => plain(txns.nameOf(value)));
   return `[${list.length > SHOWN ? `…${list.length - SHOWN} more, ` : ''}${shown.join(' ')}]`;
 }
 
-/** How messages describe a register that nobody has written yet. */
+/** Returns the phrase for a register that has not been written yet. */
 export function unwritten({ seen }: Txns): string {
-  return seen === undefined ? 'as never written' : 'as it was at first';
+  return seen === undefined ? 'as unwritten' : 'in its initial state';
 }

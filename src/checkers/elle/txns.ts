@@ -1,4 +1,4 @@
-/** Turns the events of a history into columns of transactions, and tells their kind. */
+/** Converts the events of a history to transaction columns, and infers the transaction kind. */
 import type { Value } from '../../base/operation.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import {
@@ -15,10 +15,10 @@ import { TxnBuilder } from '../../history/columnar/txn-builder.ts';
 import { contradicts } from '../../history/written.ts';
 import { MalformedHistory, malformed } from '../calls.ts';
 
-/** A micro-operation as histories write it. */
+/** A micro-operation as it appears in a history. */
 export type MicroOp = readonly [f: string, key: Value, value: Value];
 
-/** Which kind of transactions a history holds, by its micro-operations; undefined: neither kind. */
+/** Infers the transaction kind from the micro-operations, or returns undefined if they match neither kind. */
 export function txnKind(events: readonly HistoryEvent[]): TxnKind | undefined {
   let reads: TxnKind | undefined;
   for (const { type, f, value } of events) {
@@ -35,8 +35,8 @@ export function txnKind(events: readonly HistoryEvent[]): TxnKind | undefined {
 }
 
 /**
- * Turns a history into columns. An operation on one key counts as a transaction of one micro-operation: `append` and
- * `read`, or `write` and `read`. Throws `MalformedHistory` if the events are not such a history.
+ * Converts a history to columns. A single-key `append`, `write` or `read` counts as a transaction with one
+ * micro-operation. Throws `MalformedHistory` if the events are not a valid transactional history.
  */
 export function columnsOf(events: Iterable<HistoryEvent>, kind: TxnKind): Txns {
   const builder = new TxnBuilder(kind);
@@ -45,24 +45,24 @@ export function columnsOf(events: Iterable<HistoryEvent>, kind: TxnKind): Txns {
   for (const event of events) {
     if (!(event.index > last) || !Number.isSafeInteger(event.index))
       throw new MalformedHistory(
-        `event ${event.index} stands behind event ${last}: numbers of events must grow.`,
+        `event ${event.index} follows event ${last}: event indices must increase.`,
       );
     last = event.index;
     const of = open.get(event.process);
     if (event.type === 'invoke') {
-      if (of !== undefined) throw malformed(event, 'has a transaction open already');
+      if (of !== undefined) throw malformed(event, 'already has an open transaction');
       const t = builder.invoke(event.process, event.index, microsOf(builder, event, event));
       open.set(event.process, { t, invoke: event });
       continue;
     }
-    if (of === undefined) throw malformed(event, 'has no transaction open');
+    if (of === undefined) throw malformed(event, 'has no open transaction');
     open.delete(event.process);
     const type = ENDS[event.type];
-    if (type === undefined) throw malformed(event, 'cannot end like this');
+    if (type === undefined) throw malformed(event, 'cannot complete with this type');
     const said = type === OK ? microsOf(builder, event, of.invoke) : undefined;
     const asked = type !== OK || !contradicts(of.invoke.f, of.invoke.value, event.value);
     if (!asked || !builder.complete(of.t, type, event.index, said))
-      throw malformed(event, 'asked for something else');
+      throw malformed(event, 'invoked different micro-operations');
   }
   for (const { t } of open.values()) builder.complete(t, INFO, -1);
   return builder.finish();
@@ -70,7 +70,7 @@ export function columnsOf(events: Iterable<HistoryEvent>, kind: TxnKind): Txns {
 
 const ENDS: Readonly<Record<string, number>> = { ok: OK, fail: FAIL, info: INFO };
 
-/** The micro-operations of an event, with ids for keys and values; undefined: the event does not tell them. */
+/** Returns the micro-operations of an event with IDs for keys and values, or undefined if the event omits them. */
 function microsOf(
   builder: TxnBuilder,
   event: HistoryEvent,
@@ -97,7 +97,7 @@ const PLAIN: Readonly<Record<string, string>> = { read: 'r', append: 'append', w
 
 function noTransaction(event: HistoryEvent): MalformedHistory {
   return new MalformedHistory(
-    `event ${event.index}: "${event.f}" of ${JSON.stringify(event.value)?.slice(0, 60)} is no transaction; expected "txn" with a list of micro-operations like ["r", key, null], ["append", key, element] or ["w", key, value].`,
+    `event ${event.index}: "${event.f}" of ${JSON.stringify(event.value)?.slice(0, 60)} is not a transaction; expected "txn" with a list of micro-operations like ["r", key, null], ["append", key, element] or ["w", key, value].`,
   );
 }
 
@@ -111,16 +111,16 @@ function add(
   const isList = builder.kind === 'list-append';
   if (f !== 'r' && f !== (isList ? 'append' : 'w'))
     throw new MalformedHistory(
-      `event ${event.index}: a micro-operation ${JSON.stringify(f)} in a history of ${builder.kind}.`,
+      `event ${event.index}: the micro-operation ${JSON.stringify(f)} is not valid in a ${builder.kind} history.`,
     );
   if (typeof key === 'number' && !Number.isFinite(key))
-    throw new MalformedHistory(`event ${event.index}: ${key} is no key.`);
+    throw new MalformedHistory(`event ${event.index}: ${key} is not a valid key.`);
   const k = builder.keyId(key);
   if (f !== 'r' || !isList) return micros.add(f === 'r' ? READ : WRITE, k, builder.valueId(value));
   const list = value ?? [];
   if (!Array.isArray(list))
     throw new MalformedHistory(
-      `event ${event.index}: a read of a list saw ${JSON.stringify(value)}, which is no list.`,
+      `event ${event.index}: a list read returned ${JSON.stringify(value)}, which is not a list.`,
     );
   for (const [i, item] of (list as readonly Value[]).entries())
     micros.put(i, builder.valueId(item));

@@ -1,4 +1,4 @@
-/** Evidence of every type is accepted as it is, and refused once it names something else. */
+/** Evidence of every type must be accepted unchanged and rejected after it is altered. */
 import { describe, expect, test } from 'vitest';
 import type { Value } from '../../base/operation.ts';
 import { random } from '../../base/random.ts';
@@ -34,7 +34,7 @@ function fromStores(count: number): Case[] {
   }).flat();
 }
 
-/** One transaction after the other, each with what it read. */
+/** Builds sequential transactions, each with its read results. */
 function serial(...txns: readonly (readonly Value[])[]): HistoryEvent[] {
   return txns.flatMap((value, i) =>
     (['invoke', 'ok'] as const).map((type, at) => ({
@@ -118,12 +118,12 @@ const TYPES = [
 describe.each(TYPES)('%s', (type) => {
   const own = CASES.filter(({ anomaly }) => anomaly.type === type);
 
-  test('is met, and accepted', () => {
+  test('occurs and is accepted', () => {
     expect(own.length).toBeGreaterThan(0);
     for (const each of own) expect(verified(each, each.anomaly)).toBeUndefined();
   });
 
-  test('is refused of transactions that have nothing to do with it, and of a key that nobody used', () => {
+  test('is rejected with unrelated transactions or an unused key', () => {
     for (const each of own) {
       const { anomaly, txns } = each;
       if (anomaly.detail?.['cycle'] !== undefined) continue;
@@ -136,7 +136,7 @@ describe.each(TYPES)('%s', (type) => {
     }
   });
 
-  test('is refused under another name', () => {
+  test('is rejected under a different anomaly type', () => {
     for (const each of own) {
       const { anomaly } = each;
       const renamed = { ...anomaly, type: type.startsWith('G1c') ? 'G0' : 'G1c' };
@@ -146,7 +146,7 @@ describe.each(TYPES)('%s', (type) => {
   });
 });
 
-test('each edge of a cycle is looked up: another kind, another end, another value is refused', () => {
+test('rejects a cycle edge with a different kind, endpoint or value', () => {
   let tried = 0;
   for (const each of CASES) {
     const { anomaly } = each;
@@ -169,7 +169,7 @@ test('each edge of a cycle is looked up: another kind, another end, another valu
   expect(tried).toBeGreaterThan(300);
 });
 
-test('cyclic versions hold under their assumption only, and each step of them', () => {
+test('verifies each step of a version cycle, and only under its key assumption', () => {
   const cyclic = CASES.filter(({ anomaly }) => anomaly.type === 'cyclic-versions');
   expect(new Set(cyclic.map(({ assumed }) => assumed[0]))).toEqual(new Set(KEY_ASSUMPTIONS));
   for (const each of cyclic) {
@@ -194,7 +194,7 @@ test('cyclic versions hold under their assumption only, and each step of them', 
   }
 });
 
-/** Invocations of transactions that did nothing to the key. */
+/** Returns the invocations of transactions that did not touch the key. */
 function strangers(txns: Txns, key: Anomaly['key']): number[] {
   const touched = new Set<number>();
   for (let m = 0; m < txns.key.length; m++)

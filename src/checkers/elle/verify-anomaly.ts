@@ -1,7 +1,7 @@
 /**
- * Checks the evidence of an anomaly against the recorded history. This is a second, small implementation that does
- * not use the graph: each edge of a cycle is looked up in what its two transactions did, and the kinds of the edges
- * must fit the name of the anomaly. For anomalies without a cycle see `verify-finding.ts`.
+ * Verifies the evidence for an anomaly against the recorded history. This is a small, independent implementation that
+ * does not use the graph. Each edge of a cycle is checked against its two transactions, and the edge kinds must match
+ * the anomaly's type. `verify-finding.ts` handles anomalies without a cycle.
  */
 import type { Value } from '../../base/operation.ts';
 import type { Txns } from '../../history/columnar/txns.ts';
@@ -23,7 +23,7 @@ import { NO_SERIAL_ORDER } from './no-serial-order.ts';
 import { assumedBefore, verifyFinding } from './verify-finding.ts';
 import { verifyNoSerialOrder } from './verify-no-serial-order.ts';
 
-/** What is wrong with the evidence of the first anomaly that does not hold; undefined: all hold. */
+/** Describes the first anomaly whose evidence fails verification, or returns undefined if all of it holds. */
 export function verifyAnomalies(
   txns: Txns,
   anomalies: readonly Anomaly[],
@@ -53,16 +53,17 @@ function stepsOf({ detail }: Anomaly): readonly ShownStep[] {
 function verifyCycle(book: Book, anomaly: Anomaly, assumed: readonly string[]): string | undefined {
   const steps = stepsOf(anomaly);
   const open = steps.findIndex((step, i) => step.to !== steps[(i + 1) % steps.length]?.from);
-  if (steps.length < 2 || open >= 0) return 'it is no cycle';
+  if (steps.length < 2 || open >= 0) return 'the edges do not form a cycle';
   const wrong = misnamed(anomaly.type, steps);
   if (wrong !== undefined) return wrong;
   const broken = steps.find((step) => !holds(book, step, assumed));
   return (
-    broken && `the ${broken.kind} from event ${broken.from} to ${broken.to} is not in the history`
+    broken &&
+    `the ${broken.kind} edge from event ${broken.from} to ${broken.to} is not in the history`
   );
 }
 
-/** Do the kinds of the edges fit the name of the cycle? */
+/** Describes any mismatch between the edge kinds and the cycle's type. */
 function misnamed(type: string, steps: readonly ShownStep[]): string | undefined {
   const count = (kind: string): number => steps.filter((step) => step.kind === kind).length;
   const [name, extension] = partsOf(type);
@@ -74,11 +75,11 @@ function misnamed(type: string, steps: readonly ShownStep[]): string | undefined
     'G-nonadjacent-item': count('rw') > 1 && !rw.some((is, i) => is && rw[(i + 1) % rw.length]),
     'G2-item': count('rw') > 1,
   };
-  if (fits[name] !== true) return `its edges are not those of ${type}`;
+  if (fits[name] !== true) return `its edges do not match ${type}`;
   if (extension === '' && count('process') + count('realtime') > 0)
-    return 'it needs processes or real time, and its name does not say so';
+    return 'it has process or real-time edges that its type does not allow';
   if (extension === '-process' && count('realtime') > 0)
-    return 'it needs real time, and its name does not say so';
+    return 'it has real-time edges that its type does not allow';
   return undefined;
 }
 
@@ -117,7 +118,10 @@ function holds(book: Book, step: ShownStep, assumed: readonly string[]): boolean
   }
 }
 
-/** Is `value` what the read saw? For a list: the last element that the reader did not append itself. */
+/**
+ * Returns whether the read observed `value`. For a list, it must be the last element that the reader did not append
+ * itself.
+ */
 function showsLast(
   { kind }: Book,
   reader: Recorded,
@@ -130,7 +134,7 @@ function showsLast(
   return others.length > 0 && text(others.at(-1)) === text(value);
 }
 
-/** Does what `b` wrote come after the version that was read? */
+/** Returns whether the write of `b` follows the version that was read. */
 function overwritten(
   book: Book,
   read: Value,
@@ -151,7 +155,7 @@ function overwritten(
         isLate(book, key, next, b);
 }
 
-/** Does `next` come after `value` in the longest list that was read, or does no read show it although it happened? */
+/** Returns whether `next` follows `value` in the longest read, or committed without being observed. */
 function comesAfter(
   book: Book,
   key: Name,
@@ -165,7 +169,10 @@ function comesAfter(
   });
 }
 
-/** Did the append happen without any read showing it? Only known if no two reads contradict each other. */
+/**
+ * Returns whether the append committed without being observed. This is known only if no two reads contradict each
+ * other.
+ */
 function isLate(book: Book, key: Name, value: Value | undefined, writer: Recorded): boolean {
   const [longest, ...more] = book.longest(key);
   if (longest === undefined || more.length > 0) return false;

@@ -1,4 +1,4 @@
-/** Checks the evidence of an anomaly that is not a cycle of transactions. The last transaction named must show it. */
+/** Verifies the evidence for an anomaly that is not a dependency cycle. The last transaction listed must exhibit it. */
 import type { Value } from '../../base/operation.ts';
 import type { Anomaly } from '../verdict.ts';
 import {
@@ -16,14 +16,14 @@ import {
 } from './book.ts';
 import type { VersionStep } from './version-order.ts';
 
-/** What is wrong; undefined: the evidence holds. */
+/** Describes the problem, or returns undefined if the evidence holds. */
 export function verifyFinding(
   book: Book,
   { type, key = '', operations, detail }: Anomaly,
   assumed: readonly string[],
 ): string | undefined {
   const [first, last] = [operations[0], operations.at(-1)].map((event) => book.at(event ?? -1));
-  if (first === undefined || last === undefined) return 'it names no transaction';
+  if (first === undefined || last === undefined) return 'it refers to no transaction';
   const value = (detail?.['value'] ?? null) as Value;
   const lists = book.kind === 'list-append';
   const seen = reads(last, key).map((read) => (lists ? elements(read) : [read]));
@@ -54,10 +54,10 @@ export function verifyFinding(
     'cyclic-versions': () =>
       isVersionCycle(book, key, detail?.['versions'] as readonly VersionStep[], assumed),
   };
-  return right[type]?.() === true ? undefined : 'the history does not show it';
+  return right[type]?.() === true ? undefined : 'the history does not exhibit it';
 }
 
-/** Does an element of the failed transaction stand before the value in the list? */
+/** Returns whether an element from the aborted transaction precedes the value in the list. */
 function onTopOf(book: Book, key: Name, failed: Recorded, value: Value, writer: Recorded): boolean {
   return (
     wrote(writer, key, value) &&
@@ -69,7 +69,7 @@ function onTopOf(book: Book, key: Name, failed: Recorded, value: Value, writer: 
   );
 }
 
-/** Did both transactions commit, and read the same version of the key before they wrote it? */
+/** Returns whether both transactions committed and read the same version of the key before writing it. */
 function sameUpdate(a: Recorded, b: Recorded, key: Name): boolean {
   const [first, last] = [a, b].map((txn) => {
     const own = txn.micros.filter((each) => each.key === key);
@@ -79,7 +79,7 @@ function sameUpdate(a: Recorded, b: Recorded, key: Name): boolean {
   return first !== undefined && first === last;
 }
 
-/** Does the list show what one transaction appended in another order, or without an earlier element? */
+/** Returns whether the list has a transaction's appends out of order, or lacks an earlier one. */
 function ownOutOfOrder(appended: readonly Value[], longest: readonly Value[]): boolean {
   const places = appended.map((value) => placeOf(longest, value));
   return places.some((place, i) => {
@@ -88,7 +88,7 @@ function ownOutOfOrder(appended: readonly Value[], longest: readonly Value[]): b
   });
 }
 
-/** Does a read show a value that the same transaction writes only later? */
+/** Returns whether a read observes a value that its own transaction writes later. */
 function seesFuture(
   micros: readonly Micro[],
   { key, value, lists }: { key: Name; value: Value; lists: boolean },
@@ -102,7 +102,7 @@ function seesFuture(
   });
 }
 
-/** Replays the micro-operations of one transaction on one key. */
+/** Replays one transaction's micro-operations on a key and returns whether they are inconsistent. */
 function contradictsItself({ micros }: Recorded, key: Name, kind: Book['kind']): boolean {
   let known: Value | undefined;
   let own: Value[] = [];
@@ -126,7 +126,7 @@ function contradictsItself({ micros }: Recorded, key: Name, kind: Book['kind']):
   return false;
 }
 
-/** Does each version come before the next by one of the assumptions, and the last before the first? */
+/** Returns whether the steps form a cycle in which each version precedes the next under some assumption. */
 function isVersionCycle(
   book: Book,
   key: Name,
@@ -144,7 +144,7 @@ function isVersionCycle(
   );
 }
 
-/** Does `from` stand before `to` in the longest list that was read? Elements that no read shows come last. */
+/** Returns whether `from` precedes `to` in the longest read. Unobserved elements come last. */
 function standsBefore(book: Book, key: Name, from: Value, to: Value): boolean {
   if (book.kind === 'rw-register') return false;
   const [list, ...more] = book.longest(key);
@@ -154,7 +154,7 @@ function standsBefore(book: Book, key: Name, from: Value, to: Value): boolean {
   return at >= 0 && (after > at || (after < 0 && isAppended()));
 }
 
-/** Does u come before v by an assumption about the key, given the transactions that saw or wrote them? */
+/** Returns whether u precedes v under a key assumption, given the transactions that read or wrote them. */
 export function assumedBefore(
   book: Book,
   assumed: readonly string[],
@@ -175,7 +175,10 @@ export function assumedBefore(
   );
 }
 
-/** The version of the key that the transaction saw, and the one that it left. A list counts as its last element. */
+/**
+ * Returns the version of the key that the transaction read and the one that it wrote. A list is identified by its last
+ * element.
+ */
 function touches(txn: Recorded, key: Name, kind: Book['kind']): Value[] {
   const first = txn.micros.find((each) => each.key === key);
   const left = writes(txn, key).at(-1);

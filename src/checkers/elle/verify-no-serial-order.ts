@@ -1,17 +1,21 @@
-/** Checks by trying all orders that a few transactions really have no serial order. */
+/** Verifies by exhaustive search that a small set of transactions has no serial order. */
 import type { Value } from '../../base/operation.ts';
 import type { Anomaly } from '../verdict.ts';
 import { type Book, type Micro, type Name, type Recorded, text } from './book.ts';
 
-/** With more transactions than this not all orders can be tried. */
+/** The maximum number of transactions for an exhaustive search. */
 export const MOST = 16;
 
-/** What is wrong; undefined: there is no order. Reads of values that none of the transactions wrote are ignored. */
+/**
+ * Describes the problem, or returns undefined if no order exists. Reads of values that none of the transactions wrote
+ * are ignored.
+ */
 export function verifyNoSerialOrder(book: Book, { operations }: Anomaly): string | undefined {
   const txns = operations.map((event) => book.at(event)).filter((txn) => txn !== undefined);
   if (txns.length !== operations.length || txns.some(({ end }) => end === 'fail'))
-    return 'it names something that is no transaction, or failed';
-  if (txns.length > MOST) return `all orders of ${txns.length} transactions are too many`;
+    return 'it refers to an event that is not a transaction or that failed';
+  if (txns.length > MOST)
+    return `${txns.length} transactions are too many for an exhaustive search`;
   const written = new Set(txns.flatMap(({ micros }) => micros.filter((m) => !m.read).map(slot)));
   const told = txns.map((txn) => ({
     ...txn,
@@ -24,7 +28,9 @@ function slot({ key, value }: Micro): string {
   return text([key, value]);
 }
 
-/** Can the other transactions follow those placed? `failed`: states from which it is known to be impossible. */
+/**
+ * Returns whether the remaining transactions can be ordered after those in `placed`. `failed` memoizes dead-end states.
+ */
 function canFollow(
   txns: readonly Recorded[],
   placed: ReadonlySet<Recorded>,
@@ -43,7 +49,7 @@ function canFollow(
   });
 }
 
-/** The state after the transaction; undefined: its reads do not fit the state before. */
+/** Returns the state after the transaction, or undefined if its reads do not match the current state. */
 function played(
   { micros }: Recorded,
   state: ReadonlyMap<Name, Value>,

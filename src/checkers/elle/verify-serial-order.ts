@@ -1,11 +1,11 @@
 /**
- * Replays a serial order. Every committed transaction must occur once and no failed one; none may stand after one
- * that was invoked only after it had completed; and each must see exactly what those before it left. Does not use the
- * inferred edges.
+ * Replays a serial order without using the inferred edges. Every committed transaction must appear exactly once and no
+ * aborted one may appear. The order must respect real time, and each transaction must read exactly what its
+ * predecessors wrote.
  */
 import { FAIL, NIL, OK, READ, type Txns, UNKNOWN } from '../../history/columnar/txns.ts';
 
-/** What is wrong with the order (numbers of transactions); undefined: it holds. */
+/** Describes what is wrong with an order of transaction indices, or returns undefined if it is valid. */
 export function verifySerialOrder(txns: Txns, order: Int32Array): string | undefined {
   const { n, type, invoked, completed } = txns;
   const play = txns.kind === 'list-append' ? lists(txns) : registers(txns);
@@ -14,27 +14,27 @@ export function verifySerialOrder(txns: Txns, order: Int32Array): string | undef
   for (let i = 0; i < order.length; i++) {
     const t = order[i] as number;
     if (!(t >= 0 && t < n)) return `there is no transaction ${t}`;
-    if (placed[t] === 1) return `${named(txns, t)} stands there twice`;
+    if (placed[t] === 1) return `${named(txns, t)} appears twice`;
     placed[t] = 1;
     if (type[t] === FAIL) return `${named(txns, t)} failed`;
     if (type[t] === OK && (completed[t] as number) < latest)
-      return `${named(txns, t)} had completed before another one was invoked that stands before it`;
+      return `${named(txns, t)} completed before a preceding one was invoked`;
     latest = Math.max(latest, invoked[t] as number);
     for (let m = txns.first[t] as number; m < (txns.end[t] as number); m++)
       if (!play(m))
-        return `${named(txns, t)} does not see key ${txns.keyNames[txns.key[m] as number]} as those before it left it`;
+        return `${named(txns, t)} reads a value from key ${txns.keyNames[txns.key[m] as number]} that does not match the preceding writes`;
   }
   const missing = type.findIndex((end, t) => end === OK && placed[t] === 0);
   return missing < 0
     ? undefined
-    : `the committed transaction of event ${invoked[missing]} is missing`;
+    : `the committed transaction at event ${invoked[missing]} is missing`;
 }
 
 function named({ invoked }: Txns, t: number): string {
-  return `the transaction of event ${invoked[t]}`;
+  return `the transaction at event ${invoked[t]}`;
 }
 
-/** Replays a micro-operation; false: it does not see what those before it left. */
+/** Replays a micro-operation, and returns false if it is a read that does not match the current state. */
 type Play = (m: number) => boolean;
 
 function registers({ f, key, v, keyNames }: Txns): Play {
@@ -47,10 +47,10 @@ function registers({ f, key, v, keyNames }: Txns): Play {
   };
 }
 
-/** The state of a list is its length, as long as the list is a prefix of the longest one that was read. */
+/** The state of a list is just its length, as long as it is a prefix of the longest read. */
 function lists({ f, key, v, keyNames, listStart, listItems }: Txns): Play {
   const lengths = new Int32Array(keyNames.length);
-  /** Per key: an element was appended that is not the next one of the longest list; from then on no read can fit. */
+  /** Whether each list has diverged from the longest read, after which no read can match. */
   const strayed = new Uint8Array(keyNames.length);
   return (m) => {
     const k = key[m] as number;

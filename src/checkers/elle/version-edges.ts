@@ -1,11 +1,11 @@
-/** rw-register: the edges that follow from an assumed order of versions. Keys with a cycle of versions get none. */
+/** Adds the edges that follow from an assumed version order of registers. Keys with a version cycle get none. */
 import { within } from '../../base/within.ts';
 import { FAIL, NIL, OK, READ } from '../../history/columnar/txns.ts';
 import { RW, WW } from './edges.ts';
 import { type Inference, takeVersions } from './inference.ts';
 import { type KeyAssumption, orderVersions } from './version-order.ts';
 
-/** Adds ww and rw edges, and an anomaly for each cycle of versions. */
+/** Adds ww and rw edges, and an anomaly for each version cycle. */
 export function addVersionOrder(inference: Inference, assume: readonly KeyAssumption[]): void {
   const { txns, happened, writers, edges } = inference;
   const { of, type } = txns;
@@ -24,7 +24,7 @@ export function addVersionOrder(inference: Inference, assume: readonly KeyAssump
   }
 }
 
-/** The committed readers of each write. */
+/** Maps each write to the committed transactions that read it. */
 function readersByVersion({ txns, writers, before }: Inference): Map<number, number[]> {
   const { n, type, first, end, f, key, v } = txns;
   const readers = new Map<number, number[]>();

@@ -1,11 +1,11 @@
 /**
- * The order of a key's versions under an assumption about each single key:
+ * Derives the version order of a key under a per-key assumption:
  *
- * - `wfr-keys`: writes follow reads; a transaction that read u and then wrote v shows that v comes after u;
- * - `sequential-keys`: each process sees the versions of a key in their order;
- * - `linearizable-keys`: a transaction that completed before another was invoked saw no later version of the key.
+ * - `wfr-keys`: writes follow reads, so v follows u if a transaction read u and then wrote v;
+ * - `sequential-keys`: each process observes the versions of a key in order;
+ * - `linearizable-keys`: a transaction never observes a newer version than one that is invoked after it completes.
  *
- * Versions are the nodes of a graph. If the assumption does not hold, the graph has a cycle.
+ * The versions form a graph, which has a cycle if the assumption is violated.
  */
 import { firstWhere } from '../../base/first-where.ts';
 import type { Value } from '../../base/operation.ts';
@@ -23,14 +23,14 @@ export interface VersionEdge {
 
 export interface VersionOrder {
   readonly assumed: readonly KeyAssumption[];
-  /** Edges of the keys without a cycle. */
+  /** The edges of the keys that have no cycle. */
   readonly edges: readonly VersionEdge[];
   readonly cyclic: readonly { readonly key: number; readonly cycle: readonly number[] }[];
 }
 
 /**
- * What a transaction shows about one key: the version that it read from others, and the one that it left. A version
- * is named by the value that was written or appended last.
+ * A transaction's access to one key: the version that it read from others and the one that it wrote. A version is
+ * identified by the last value written or appended.
  */
 export interface Touch {
   readonly t: number;
@@ -38,18 +38,21 @@ export interface Touch {
   readonly wrote: number | undefined;
 }
 
-/** Why one version comes before another, for messages. */
+/** The reason why one version precedes another, for use in explanations. */
 export interface VersionStep {
   readonly from: Value;
   readonly to: Value;
-  /** The reason, with the names of the transactions. */
+  /** The explanation, which refers to the transactions by name. */
   readonly why: string;
-  /** The assumption, and the invocations of the two transactions that show it. */
+  /** The assumption used, and the invocations of the two transactions that establish the step. */
   readonly by?: KeyAssumption;
   readonly events?: readonly [number, number];
 }
 
-/** Two transactions (or one twice) that show that u comes before v, and by which assumption; undefined: none do. */
+/**
+ * Returns two transactions (possibly the same one) that establish that u precedes v, and the assumption used. Returns
+ * undefined if there are none.
+ */
 export function shownBefore(
   txns: Txns,
   happened: Uint8Array,
@@ -66,7 +69,10 @@ export function shownBefore(
   return undefined;
 }
 
-/** One with u had completed before one with v was invoked; under `sequential-keys` both of one process. */
+/**
+ * Finds a transaction on u that completed before one on v was invoked. Under `sequential-keys`, both must belong to the
+ * same process.
+ */
 function laterBy(
   by: KeyAssumption,
   { type, lane, completed, invoked }: Txns,
@@ -89,7 +95,7 @@ function laterBy(
   return undefined;
 }
 
-/** Takes time linear in the history, times the number of transactions that are open at once. */
+/** Orders the versions of every key, in time proportional to the history's length times its concurrency. */
 export function orderVersions(
   txns: Txns,
   happened: Uint8Array,
@@ -109,7 +115,7 @@ export function orderVersions(
   return { assumed: assume, edges, cyclic };
 }
 
-/** What each transaction shows about each key. `only`: just for this key. */
+/** Groups the accesses of all transactions by key. `only` restricts the result to one key. */
 export function touchesByKey(txns: Txns, happened: Uint8Array, only = -1): Map<number, Touch[]> {
   const byKey = new Map<number, Touch[]>();
   const { n, type, first, end, f, key, v } = txns;
@@ -128,7 +134,7 @@ export function touchesByKey(txns: Txns, happened: Uint8Array, only = -1): Map<n
   return byKey;
 }
 
-/** The version that a read saw; for a list its last element. */
+/** Returns the version that a read observed, which for a list is its last element. */
 function versionRead(txns: Txns, m: number): number {
   return txns.kind === 'list-append' ? (listOf(txns, m).at(-1) ?? NIL) : (txns.v[m] as number);
 }
@@ -155,16 +161,16 @@ function addSequential(graph: KeyVersions, touches: readonly Touch[], lane: Int3
 
 export interface Span {
   readonly version: number;
-  /** The earliest completion of a transaction that saw or wrote the version; Infinity: none completed. */
+  /** The earliest completion of a transaction that read or wrote the version, or Infinity if none completed. */
   done: number;
-  /** The latest invocation of a transaction that saw or wrote the version. */
+  /** The latest invocation of a transaction that read or wrote the version. */
   last: number;
 }
 
 /**
- * Version u precedes v if and only if a transaction that saw or wrote u had completed before one that saw or wrote v
- * was invoked. Two versions that precede each other are a cycle. Without such a pair the relation is an interval
- * order (the lemma of the zones), and little more than its covering pairs is stored.
+ * Version u precedes v if and only if a transaction that accessed u completed before one that accessed v was invoked.
+ * Two versions that precede each other form a cycle. Without such a pair the relation is an interval order (by the same
+ * lemma as for zones), so little more than its covering pairs needs to be stored.
  */
 function addLinearizable(graph: KeyVersions, touches: readonly Touch[], txns: Txns): void {
   const spans = [...spansOf(touches, txns).values()].toSorted((x, y) => x.last - y.last);
@@ -193,7 +199,7 @@ export function spansOf(touches: readonly Touch[], txns: Txns): Map<number, Span
   return spans;
 }
 
-/** The versions of one key as a graph. */
+/** The version graph of one key. */
 class KeyVersions {
   readonly #next = new Map<number, Set<number>>();
 
@@ -206,7 +212,7 @@ class KeyVersions {
     for (const [from, tos] of this.#next) for (const to of tos) yield [from, to];
   }
 
-  /** A cycle of versions, or undefined. Nil comes before everything, so an edge into nil is a cycle. */
+  /** Returns a cycle of versions, if there is one. Nil precedes everything, so any edge into nil forms a cycle. */
   cycle(): readonly number[] | undefined {
     for (const [from, tos] of this.#next) if (tos.has(NIL)) return [NIL, from];
     const state = new Map<number, 1 | 2>();
@@ -218,7 +224,7 @@ class KeyVersions {
     return undefined;
   }
 
-  /** Depth-first search with an explicit stack. */
+  /** Runs a depth-first search with an explicit stack. */
   #search(root: number, state: Map<number, 1 | 2>): readonly number[] | undefined {
     const path = [root];
     const iterators = [(this.#next.get(root) ?? new Set<number>()).values()];

@@ -1,15 +1,15 @@
 /**
- * Finds the write of a value of a key. Each key has a small hash table with open addressing, at most half full. The
- * tables stand one after the other in one array, so that work on one key stays within few cache lines.
+ * Maps a key and value to the micro-operation that wrote it. Each key has a small open-addressing hash table that is at
+ * most half full. The tables are contiguous in one array, so work on one key touches few cache lines.
  */
 import { FAIL, type Txns, WRITE } from '../../history/columnar/txns.ts';
 
 export class Writers {
-  /** Per key: the first slot of its table; the last entry is the number of all slots. Sizes are powers of two, or 0. */
+  /** The first slot of each key's table, followed by the total number of slots. Each size is a power of two or 0. */
   readonly #start: Int32Array;
-  /** Two numbers for each slot: the value, and the index of the micro-operation + 1 (0: the slot is free). */
+  /** Two integers per slot: the value, and the micro-operation's index plus one (0 for an empty slot). */
   readonly #slots: Int32Array;
-  /** Two writes of the same value that may both have happened. Then nothing can be inferred. */
+  /** Two writes of the same value that may both have committed, which makes inference impossible. */
   readonly twice: readonly [number, number] | undefined;
 
   constructor({ f, key, v, type, of, keyNames }: Txns) {
@@ -29,7 +29,7 @@ export class Writers {
     }
   }
 
-  /** The micro-operation that wrote the value; −1: none did. */
+  /** Returns the micro-operation that wrote the value, or −1. */
   of(key: number, value: number): number {
     return this.#start[key] === this.#start[key + 1]
       ? -1

@@ -1,9 +1,9 @@
 /**
- * Lists that only grow, where each element is appended once and every read sees the whole list.
+ * Checks append-only lists in which each element is appended once and every read returns the whole list.
  *
- * The longest read gives the order of its elements; every other read must be a prefix of it. That gives places to the
- * reads, to the appends that were seen, and to those that answered with the length. The rest is judged as a chain
- * (`chain.ts`).
+ * The longest read determines the order of its elements, and every other read must be a prefix of it. This assigns a
+ * position to each read, to each observed append, and to each append that returned the length. The positions are then
+ * checked as a chain (`chain.ts`).
  */
 import type { Value } from '../../base/operation.ts';
 import { type Call, isCertain, isUnknown } from '../calls.ts';
@@ -12,12 +12,15 @@ import { asList, isEmptyList } from '../models/append-list.ts';
 import { LATER, MADE, type Places, SAW, SILENT, emptyPlaces, pushPlace } from './chain.ts';
 import type { Conflict } from './conflict.ts';
 
-/** The places of a list's operations; or a contradiction among answers and reads; or why it is no such list. */
+/**
+ * Returns the positions of a list's operations, a conflict between their results, or the reason why this algorithm does
+ * not apply.
+ */
 export function listPlaces(
   calls: readonly Call[],
   initial: Value,
 ): Places | { readonly conflict: Conflict } | Unfit {
-  if (!isEmptyList(initial)) return { unfit: 'a list that does not begin empty' };
+  if (!isEmptyList(initial)) return { unfit: 'the list is not initially empty' };
   const lists = new Lists(calls);
   return lists.unfit() ?? lists.readAll() ?? lists.answers() ?? lists.places();
 }
@@ -25,14 +28,14 @@ export function listPlaces(
 class Lists {
   readonly #calls: readonly Call[];
   readonly #ids = new Interner();
-  /** Per element id: the row of its append. */
+  /** The row of the append for each element ID. */
   readonly #appended: number[] = [];
-  /** The longest read, as element ids, and its row. */
+  /** The element IDs of the longest read, and its row. */
   #order: readonly number[] = [];
   #longest = -1;
-  /** Per element id: its place in the longest read. */
+  /** The position of each element ID in the longest read. */
   readonly #place = new Map<number, number>();
-  /** The largest answer of an append. */
+  /** The largest length that an append returned. */
   #top = 0;
 
   constructor(calls: readonly Call[]) {
@@ -42,7 +45,7 @@ class Lists {
   unfit(): Unfit | undefined {
     for (const [row, { invoke, end }] of this.#calls.entries()) {
       if (invoke.f === 'read' || end?.type === 'fail') continue;
-      if (invoke.f !== 'append') return { unfit: `"${invoke.f}" beside appends` };
+      if (invoke.f !== 'append') return { unfit: `"${invoke.f}" is mixed with appends` };
       const id = this.#ids.id(invoke.value);
       if (this.#appended[id] !== undefined) return { unfit: 'an element is appended twice' };
       this.#appended[id] = row;
@@ -50,7 +53,10 @@ class Lists {
     return undefined;
   }
 
-  /** Checks that every read is a prefix of the longest, and that this one holds appended elements, each once. */
+  /**
+   * Checks that every read is a prefix of the longest one, and that the longest one contains only appended elements and
+   * no duplicates.
+   */
   readAll(): { conflict: Conflict } | undefined {
     for (const [row, call] of this.#calls.entries()) {
       const list = listSeen(call);
@@ -87,7 +93,7 @@ class Lists {
     return undefined;
   }
 
-  /** Checks that each append stands in the longest read at the place that it was told. */
+  /** Checks that each append appears in the longest read at the position that it returned. */
   answers(): { conflict: Conflict } | Unfit | undefined {
     for (let row = 0; row < this.#calls.length; row++) {
       const answer = this.#answer(row);
@@ -108,7 +114,7 @@ class Lists {
         this.#placeOf(row) === undefined,
     );
     return silent
-      ? { unfit: 'an append that was not told its place, and that no read shows' }
+      ? { unfit: 'an append returned no position and is not observed by any read' }
       : undefined;
   }
 
@@ -135,7 +141,10 @@ class Lists {
   }
 }
 
-/** The list that an operation saw; a string: its answer is no list; undefined: it saw nothing. */
+/**
+ * Returns the list that an operation observed, a marker string if its result is not a list, or undefined if it observed
+ * nothing.
+ */
 function listSeen(call: Call): readonly Value[] | 'no list' | undefined {
   if (!isCertain(call) || (call.end?.type === 'ok' && call.invoke.f !== 'read')) return undefined;
   return asList(call.end?.type === 'fail' ? call.end.observed : call.end?.value) ?? 'no list';

@@ -1,6 +1,6 @@
 /**
- * Every fast path against the oracle, on small random histories: fixed ones, then new ones whose
- * seed is printed.
+ * Compares every fast path with the brute-force oracle on small random histories, using fixed seeds and then a new seed
+ * that is printed.
  */
 import { describe, expect, test } from 'vitest';
 import { cases, TEST_SEED } from '../../base/cases.case.ts';
@@ -95,7 +95,7 @@ const frontier: Pick<Path, 'judge' | 'model'> = {
   model: zones.model,
 };
 
-/** The frontier search that knows nothing but the model's steps. */
+/** The frontier search with only the model's step function. */
 const byModel = (model: Path['model']): Pick<Path, 'judge' | 'model'> => ({
   judge: (calls, initial) =>
     judgeFrontier(modelTask(calls, model(calls, initial)), { wantOrder: true }).answer,
@@ -107,13 +107,13 @@ const builtIn =
   (calls, initial) =>
     builtInModel(kind, calls, initial);
 
-/** By rule where one applies; else by the search. */
+/** Uses a specialized algorithm if one applies, and the search otherwise. */
 const rule = (kind: ObjectKind): Pick<Path, 'judge' | 'model'> => ({
   judge: (calls, initial) => {
     const model = builtInModel(kind, calls, initial);
     return judgeKey({ calls, kind, initial, model, algorithm: 'auto', limits: {} }).answer;
   },
-  // Without what is foretold from the calls, so that this is tested too.
+  // Build the oracle's model without lookahead, so that the lookahead is tested too.
   model: (_, initial) => builtInModel(kind, [], initial),
 });
 
@@ -163,7 +163,7 @@ const PATHS: readonly Path[] = [
   { family: listFamily(5), ...wglList },
 ];
 
-/** How often each answer came; throws with the history on the first disagreement. */
+/** Counts the results by type. Throws with the history on the first disagreement. */
 function compare(path: Path, seeds: Iterable<string>): Record<Answer['type'], number> {
   const counts = { valid: 0, invalid: 0, 'not-applicable': 0, undecided: 0 };
   for (const seed of seeds) {
@@ -193,21 +193,21 @@ function* seeds(label: string, count: number): Iterable<string> {
 }
 
 describe('fast paths agree with brute force', () => {
-  test.each(PATHS)('$family.name, fixed', (path) => {
+  test.each(PATHS)('$family.name, fixed seeds', (path) => {
     const counts = compare(path, seeds('fixed', FIXED));
     expect(counts.valid).toBeGreaterThan(FIXED / 20);
     expect(counts.invalid).toBeGreaterThan(FIXED / 20);
   });
 
-  test(`new ones, seed ${TEST_SEED}`, () => {
+  test(`new histories, seed ${TEST_SEED}`, () => {
     for (const path of PATHS) compare(path, seeds(`${TEST_SEED}/${path.family.name}`, NEW));
   });
 });
 
-/** The chain rule again, written plainly, with the mistakes that are easy to make as switches. */
+/** A naive reimplementation of the chain rule, with switches that inject common mistakes. */
 type Mistake =
   | 'none'
-  | 'lost adds from the latest call'
+  | 'indeterminate adds from the latest call'
   | 'lost adds from the end of the chain'
   | 'calls of lost adds ignored'
   | 'calls of reads ignored'
@@ -223,7 +223,7 @@ function plainChain(places: Places, mistake: Mistake): boolean {
     ret: places.ret[i] as number,
   }));
   const lost = all.filter((o) => o.kind === 2);
-  if (mistake === 'lost adds from the latest call') lost.reverse();
+  if (mistake === 'indeterminate adds from the latest call') lost.reverse();
   const made = all.filter((o) => o.kind === 1);
   const reads = all.filter((o) => o.kind === 0);
   const top = Math.max(0, ...made.map((o) => o.place), ...reads.map((o) => o.place));
@@ -253,7 +253,7 @@ function plainChain(places: Places, mistake: Mistake): boolean {
   return true;
 }
 
-/** Histories of counters, as places. */
+/** Generates counter histories as positions. */
 function* randomPlaces(label: string, count: number): Iterable<{ places: Places; right: boolean }> {
   const r: Random = random(label);
   for (let i = 0; i < count; i++) {
@@ -266,20 +266,20 @@ function* randomPlaces(label: string, count: number): Iterable<{ places: Places;
 }
 
 describe('the chain rule', () => {
-  test('written plainly says the same', () => {
+  test('agrees with a naive implementation', () => {
     for (const { places, right } of randomPlaces('plain', cases(4_000)))
       expect(plainChain(places, 'none')).toBe(right);
   });
 
   test.each([
-    'lost adds from the latest call',
+    'indeterminate adds from the latest call',
     'lost adds from the end of the chain',
     'calls of lost adds ignored',
     'calls of reads ignored',
     'every lost add made to happen',
     'only gaps that were read',
     'gaps not filled at all',
-  ] satisfies Mistake[])('is wrong with %s', (mistake) => {
+  ] satisfies Mistake[])('gives wrong results with the mistake %s', (mistake) => {
     let caught = 0;
     for (const { places, right } of randomPlaces('mistakes', cases(4_000)))
       if (plainChain(places, mistake) !== right) caught++;

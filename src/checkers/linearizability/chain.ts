@@ -1,37 +1,40 @@
 /**
- * Linearizability where the state only ever steps on: counters with one step, lists that grow.
+ * Checks linearizability for objects whose state only advances: fixed-increment counters and append-only lists.
  *
- * Every add stands at a *place* 1, 2, 3, …, and each place is taken exactly once, whether or not anybody saw it.
- * Answers and reads tell places. A place below the highest known one that no answer names is a gap, filled by an add
- * that was not told its place (`gaps.ts`). Then the order of all parts is fixed, and comparing returns with the running
- * maximum of calls tests it. O(operations), times log n for gaps.
+ * Every add occupies a *position* 1, 2, 3, …, and each position is occupied exactly once, whether or not it is
+ * observed. Results and reads reveal positions. An unclaimed position below the highest known one is a gap, which must
+ * be filled by an add whose position is unknown (`gaps.ts`). The order is then fixed, and is validated by comparing
+ * each return with the running maximum of the invocation times. The cost is O(n), or O(n log n) with gaps.
  */
 import { NEVER } from '../calls.ts';
 import type { Answer, Conflict } from './conflict.ts';
 import { Gaps } from './gaps.ts';
 
-/** An operation that saw so many adds. */
+/** An operation that observed as many adds as its position. */
 export const SAW = 0;
-/** The add at this place. */
+/** The add that occupies its position. */
 export const MADE = 1;
-/** An add that was not told its place, or that has unknown outcome. */
+/** An add that returned no position or is indeterminate. */
 export const SILENT = 2;
-/** An add that happened after all known places and was not told its own (lists without answers). */
+/**
+ * An add that returned no position and took effect after all known positions. This occurs for lists whose appends
+ * return nothing.
+ */
 export const LATER = 3;
 
-/** Operations of one key by their places, in the order of their calls. */
+/** The operations on one key and their positions, in invocation order. */
 export interface Places {
   n: number;
-  /** SAW, MADE, SILENT or LATER. */
+  /** One of `OBSERVED`, `PLACED`, `UNPLACED` or `TRAILING`. */
   readonly kind: Uint8Array;
-  /** A whole number from 0 (SAW) or 1 (MADE) up to 2^53. */
+  /** An integer from 0 (`OBSERVED`) or 1 (`PLACED`) up to 2^53. */
   readonly place: Float64Array;
   readonly call: Int32Array;
   readonly ret: Int32Array;
   readonly row: Int32Array;
 }
 
-/** Empty columns for this many operations. */
+/** Allocates empty columns for `size` operations. */
 export function emptyPlaces(size: number): Places {
   return {
     n: 0,
@@ -58,7 +61,7 @@ export function pushPlace(
   places.row[i] = row;
 }
 
-/** Judges one key. `wantOrder`: also build a linearization. */
+/** Checks one key, and also builds a linearization if `wantOrder` is set. */
 export function judgeChain(places: Places, wantOrder = false): Answer {
   const chain = new Chain(places);
   const conflict = chain.count() ?? chain.seat() ?? chain.walk();
@@ -68,13 +71,13 @@ export function judgeChain(places: Places, wantOrder = false): Answer {
 
 class Chain {
   readonly #p: Places;
-  /** Highest known place, and the operation that tells it. */
+  /** The highest known position and the operation that reveals it. */
   #top = 0;
   #topAt = -1;
-  /** Adds without a place, in the order of their calls. */
+  /** The adds without a position, in invocation order. */
   readonly #silent: number[] = [];
   #gaps: Gaps | undefined;
-  /** Per place: the add, and the earliest return and latest call of the reads. */
+  /** For each position, the add that occupies it, and the earliest return and latest invocation of its reads. */
   #add = EMPTY;
   #minRet = EMPTY;
   #maxCall = EMPTY;
@@ -83,7 +86,7 @@ class Chain {
     this.#p = places;
   }
 
-  /** Were there enough adds for the highest place? Checked before arrays of that size are allocated. */
+  /** Checks that there are enough adds for the highest position. This runs before arrays of that size are allocated. */
   count(): Conflict | undefined {
     const { n, kind, place, row } = this.#p;
     let called = 0;
@@ -139,7 +142,7 @@ class Chain {
     return late === undefined ? undefined : this.#conflict(latest, late, this.#top + 1);
   }
 
-  /** Per place: the earliest return of what comes after its add. */
+  /** Returns, for each position, the earliest return of any operation ordered after its add. */
   #returnsAfter(): Int32Array {
     const until = new Int32Array(this.#top + 1);
     let first = NEVER;
@@ -152,7 +155,7 @@ class Chain {
     return until;
   }
 
-  /** Adds that nobody saw. They come after everything that was seen, in any order among themselves. */
+  /** Returns the unobserved adds. They follow all observed operations, in any order. */
   #unseen(): number[] {
     const { n, kind, ret } = this.#p;
     const unseen: number[] = [];
@@ -165,7 +168,7 @@ class Chain {
     return unseen;
   }
 
-  /** The linearization: adds by their places, each followed by the reads of its place, by their calls. */
+  /** Builds the linearization: the adds in position order, each followed by its reads in invocation order. */
   order(): Int32Array {
     const { n, kind, place, row } = this.#p;
     const head = new Int32Array(this.#top + 1).fill(-1);
@@ -194,7 +197,10 @@ class Chain {
     return -1;
   }
 
-  /** The operation `after`, at place `q`, returned before an earlier part was called at `latest`. */
+  /**
+   * Builds the conflict for the operation `after` at position `q`, which returned before a preceding operation was
+   * invoked at `latest`.
+   */
   #conflict(latest: number, after: number, q: number): Conflict {
     const { n, kind, place, call, ret, row } = this.#p;
     const before = call.subarray(0, n).indexOf(latest);
@@ -207,7 +213,8 @@ class Chain {
         after: row[after] as number,
         links: [],
       };
-    // No two operations contradict each other here: too few adds that can stand so low had been called.
+    // No two operations contradict each other. Instead, too few adds that could occupy these positions had been
+    // invoked.
     const end = ret[after] as number;
     let called = 0;
     for (let i = 0; i < n; i++) {

@@ -1,12 +1,12 @@
 /**
- * Checks again what is said about counters and lists: from the recorded events and by definition, without code of the
- * algorithms.
+ * Verifies counter and list conflicts directly from the recorded events and the definitions, without sharing code with
+ * the algorithms.
  */
 import type { Value } from '../../base/operation.ts';
 import type { Call } from '../calls.ts';
 import type { Conflict } from './conflict.ts';
 
-/** Does the conflict follow from these events? `start`: the initial value of the counter; lists begin empty. */
+/** Returns whether the conflict follows from the events. `start` is the counter's initial value; lists start empty. */
 export function confirmPlaces(
   calls: readonly Call[],
   conflict: Conflict,
@@ -45,7 +45,10 @@ export function confirmPlaces(
   }
 }
 
-/** A counter whose adds all have one step. A place is a number of steps from the start; NaN: not known. */
+/**
+ * A counter whose adds all have the same increment. A position is the number of increments from the initial value, or
+ * NaN if it is unknown.
+ */
 class CounterFacts {
   readonly #start: number;
   readonly #step: number;
@@ -74,7 +77,10 @@ class CounterFacts {
   }
 }
 
-/** The place of a read is its length; that of an append its answer, else the place at which a read shows it. */
+/**
+ * The position of a read is its length. The position of an append is its result, or else the index at which a read
+ * observes it.
+ */
 class ListFacts {
   readonly #calls: readonly Call[];
   #longest: readonly Value[] = [];
@@ -134,7 +140,7 @@ class ListFacts {
   }
 }
 
-/** The value or result that the operation was told; undefined: none. */
+/** Returns the value or result that the operation returned, if any. */
 function answer({ invoke, end }: Call): Value | undefined {
   if (end?.type === 'fail') return end.observed;
   if (end?.type !== 'ok') return undefined;

@@ -1,9 +1,9 @@
 /**
- * Checks again whether the evidence really shows that no order exists.
+ * Independently verifies that the evidence rules out every linearization.
  *
- * Works on the recorded events and shares no code with the algorithms and the shrinker. It asks two questions. Is the
- * small history no stronger than the recorded one (`unfounded`)? And has it no order, by the brute force, or by the
- * classical search if it is too long?
+ * It works on the recorded events and shares no code with the algorithms or the shrinker. It checks that the reduced
+ * history is no stronger than the recorded one (`findUnsoundReduction`), and that it is not linearizable according to
+ * brute force, or to the WGL search if it is too long.
  */
 import type { Value } from '../../base/operation.ts';
 import type { Call } from '../calls.ts';
@@ -12,15 +12,15 @@ import { bruteForce } from './brute-force.ts';
 import type { Weakened } from './weaken.ts';
 import { judgeWgl } from './wgl.ts';
 
-/** Up to this many operations every order is tried. */
+/** The maximum number of operations for brute force. */
 const BRUTE_MAX = 12;
 
-/** Steps that the classical search may take on longer ones. */
+/** The step limit of the WGL search on longer histories. */
 const STEPS = 200_000;
 
 /**
- * Does the evidence follow from what was recorded, and does a second checker find no order in it either? `small`: the
- * operations that are kept, as recorded or weakened, and their rows.
+ * Returns whether the evidence follows from the recorded history and a second checker also finds it invalid. `small`
+ * holds the retained operations, as recorded or weakened, and their rows.
  */
 export function confirmReason(
   calls: readonly Call[],
@@ -32,7 +32,10 @@ export function confirmReason(
   return unfounded(calls, kept) === undefined && refutedAgain(small.calls, models, searched);
 }
 
-/** Does a second checker find no order either? `searched`: only brute force can be it, not the classical search. */
+/**
+ * Returns whether a second checker also finds no linearization. If `searched` is set, the WGL search found the
+ * conflict, so only brute force counts as independent.
+ */
 export function refutedAgain(
   calls: readonly Call[],
   models: readonly Model<unknown>[],
@@ -43,7 +46,10 @@ export function refutedAgain(
   return !searched && models.every((model) => judgeWgl(calls, model, { steps }).type === 'invalid');
 }
 
-/** Why the operations that are kept, by their rows, do not follow from the recorded ones; undefined: they do. */
+/**
+ * Explains why the retained operations, keyed by row, do not follow from the recorded ones. Returns undefined if they
+ * do.
+ */
 export function unfounded(
   calls: readonly Call[],
   kept: ReadonlyMap<number, Call>,
@@ -56,9 +62,9 @@ export function unfounded(
       const closed = call.end?.type === 'ok' || call.end?.type === 'fail';
       if (closed || call.call !== was.call) return `operation ${row} was moved`;
       if (JSON.stringify(effect(call)) !== JSON.stringify(effect(was)))
-        return `operation ${row} writes another value`;
+        return `operation ${row} writes a different value`;
       if (wants !== undefined && JSON.stringify(wants) !== JSON.stringify(precondition(was)))
-        return `operation ${row} replaces another value`;
+        return `operation ${row} replaces a different value`;
     }
     if (wants !== undefined) looked.add(JSON.stringify(wants));
   }
@@ -66,15 +72,17 @@ export function unfounded(
     if (kept.has(row) || call.end?.type === 'fail') continue;
     const made = effect(call);
     if (made === undefined) continue;
-    if (looked.has(JSON.stringify(made))) return `operation ${row} could have been seen`;
-    if (looked.has(ANY)) return `operation ${row} could have been looked at`;
+    if (looked.has(JSON.stringify(made)))
+      return `the value of omitted operation ${row} could have been observed`;
+    if (looked.has(ANY))
+      return `omitted operation ${row} could have affected an operation that accepts any value`;
   }
   return undefined;
 }
 
 const ANY = JSON.stringify('\u0000any');
 
-/** The value that must have been there, in brackets; undefined: any or none will do. */
+/** Returns the value that the operation requires, wrapped in an array, or undefined if it has no precondition. */
 function precondition({ invoke, end }: Call): readonly [Value] | string | undefined {
   const ok = end?.type === 'ok' ? end : undefined;
   if (end?.type === 'fail') return end.observed === undefined ? undefined : [zero(end.observed)];
@@ -98,7 +106,7 @@ function precondition({ invoke, end }: Call): readonly [Value] | string | undefi
   }
 }
 
-/** The value that is there afterwards, in brackets; undefined: the operation changes nothing. */
+/** Returns the value that the operation leaves, wrapped in an array, or undefined if it has no effect. */
 function effect({ invoke, end }: Call): readonly [Value] | string | undefined {
   switch (invoke.f) {
     case 'not':
@@ -115,7 +123,9 @@ function effect({ invoke, end }: Call): readonly [Value] | string | undefined {
   }
 }
 
-/** On keys with `add`, absent and 0 are one value. Elsewhere treating them as one only makes the test stricter. */
+/**
+ * On keys with `add`, an absent value is equivalent to 0. On other keys, equating them only makes the check stricter.
+ */
 function zero(value: Value): Value {
   return value ?? 0;
 }

@@ -1,10 +1,10 @@
 /**
- * The answer of an algorithm about one key, and why no order can exist: a few operations, each named by its row among
- * the key's calls. `sentences.ts` puts it in words, `evidence.ts` proves it again.
+ * The result of an algorithm for one key. A conflict explains why no linearization exists in terms of a few operations,
+ * identified by their rows among the key's calls. `sentences.ts` describes conflicts and `evidence.ts` verifies them.
  */
 import type { Call } from '../calls.ts';
 
-/** Two values, or chains of values, each of which must have ended before the other began. */
+/** Two values, or chains of values, each of which must have been overwritten before the other was written. */
 export interface Interleaved {
   readonly kind: 'interleaved';
   readonly first: Ends;
@@ -12,50 +12,50 @@ export interface Interleaved {
   readonly links: readonly number[];
 }
 
-/** `early` undefined: the initial value, which was there from the start. */
+/** An undefined `early` stands for the initial value. */
 export interface Ends {
   readonly early: number | undefined;
   readonly late: number;
 }
 
 export type Conflict =
-  /** `op` saw a value that nobody wrote. */
+  /** `op` observed a value that was never written. */
   | { readonly kind: 'phantom'; readonly op: number }
   /** Two read-modify-writes both replaced the same value. */
   | { readonly kind: 'consumed-twice'; readonly first: number; readonly second: number }
-  /** Each of these replaced the value that another one wrote, in a circle: none can be the first. */
+  /** Each operation replaced the value written by another one, forming a cycle, so none can be first. */
   | { readonly kind: 'cycle'; readonly ops: readonly number[] }
-  /** The values show that `before` comes first, but it was called after `after` had returned. */
+  /** The values imply that `before` comes first, but it was invoked after `after` returned. */
   | {
       readonly kind: 'inverted';
       readonly before: number;
       readonly after: number;
-      /** The writers between the two, from value to value. */
+      /** The chain of writers that connects the two operations. */
       readonly links: readonly number[];
     }
   | Interleaved
-  /** A counter showed a value that no number of its adds gives, or a list showed something that is no list. */
+  /** A counter returned a value that no number of adds produces, or a list read returned a non-list. */
   | { readonly kind: 'no-place'; readonly op: number }
-  /** Two adds or appends were told the same place. */
+  /** Two adds or appends returned the same position. */
   | { readonly kind: 'same-answer'; readonly first: number; readonly second: number }
-  /** `op`, an append, was told a place at which `read` shows another element. */
+  /** The append `op` returned a position at which `read` observed a different element. */
   | { readonly kind: 'wrong-answer'; readonly op: number; readonly read: number }
   /** Two reads of a list, neither of which is a prefix of the other. */
   | { readonly kind: 'forked'; readonly first: number; readonly second: number }
-  /** `op` saw `needed` adds, but only `called` adds that could count had been called when it returned. */
+  /** `op` observed `needed` adds, but only `called` eligible adds had been invoked when it returned. */
   | {
       readonly kind: 'too-few';
       readonly op: number;
       readonly needed: number;
       readonly called: number;
     }
-  /** `add` had returned before `op` was called, but `op` saw too few adds to include it. */
+  /** `add` returned before `op` was invoked, but `op` observed too few adds to include it. */
   | { readonly kind: 'no-room'; readonly op: number; readonly add: number }
   /** Two dequeues returned the same element. */
   | { readonly kind: 'taken-twice'; readonly first: number; readonly second: number }
   /**
-   * `first` had been put into the queue before the put of `second` was called. Yet `second` was taken out (by `take`)
-   * before the dequeue of `first` was called (`left`; -1: it was never taken out).
+   * The enqueue `first` returned before the enqueue `second` was invoked. However, `take` dequeued the second element
+   * before `left`, the dequeue of the first, was invoked. `left` is -1 if the first element was never dequeued.
    */
   | {
       readonly kind: 'overtaken';
@@ -64,25 +64,28 @@ export type Conflict =
       readonly take: number;
       readonly left: number;
     }
-  /** `op` found the queue empty, but all the time one of the elements was inside (`held`: their puts and takes). */
+  /**
+   * `op` found the queue empty, although it contained at least one element throughout. `held` lists the enqueues and
+   * dequeues of those elements.
+   */
   | { readonly kind: 'not-empty'; readonly op: number; readonly held: readonly number[] }
   /**
-   * `first` and other elements were put in before the one that `op` took out. Nobody is known to have taken them, and
-   * when `op` returned fewer dequeues of unknown outcome had been called than there are such elements.
+   * `first` and other elements were enqueued before the one that `op` dequeued. No completed dequeue returned them, and
+   * too few indeterminate dequeues had been invoked to account for them when `op` returned.
    */
   | { readonly kind: 'left-behind'; readonly first: number; readonly op: number }
-  /** The search found no order: the history up to here has one, but none that includes the return of `op`. */
+  /** The search found a linearization of the history up to the return of `op`, but none that includes it. */
   | { readonly kind: 'exhausted'; readonly op: number };
 
 export type Answer =
-  /** Rows in the order of one linearization; empty unless one was asked for. */
+  /** `order` lists the rows in linearization order. It is empty unless a linearization was requested. */
   | { readonly type: 'valid'; readonly order: readonly number[] | Int32Array }
   | { readonly type: 'invalid'; readonly conflict: Conflict }
   | { readonly type: 'not-applicable'; readonly why: string }
   | {
       readonly type: 'undecided';
       readonly reason: 'budget' | 'memory';
-      /** The return that no configuration has passed yet, and the number of operations open there. */
+      /** The first return that no configuration has passed, and the number of concurrent operations at that point. */
       readonly at: number;
       readonly width: number;
     };
@@ -91,7 +94,7 @@ export function notApplicable(why: string): Answer {
   return { type: 'not-applicable', why };
 }
 
-/** Rows that a conflict names, the most telling one last. */
+/** Returns the rows that a conflict refers to, with the most significant one last. */
 export function rowsOf(conflict: Conflict): number[] {
   switch (conflict.kind) {
     case 'phantom':
@@ -128,7 +131,7 @@ export function rowsOf(conflict: Conflict): number[] {
   }
 }
 
-/** The row of the operation that cannot be placed, which a person should look at first. */
+/** Returns the row of the operation that cannot be linearized, which the user should look at first. */
 export function culpritOf(calls: readonly Call[], conflict: Conflict): number {
   if (conflict.kind === 'inverted' && isObservation(calls[conflict.before] as Call))
     return conflict.before;
@@ -137,12 +140,12 @@ export function culpritOf(calls: readonly Call[], conflict: Conflict): number {
   return culpritRow(conflict);
 }
 
-/** As `culpritOf`, as far as it can be told without the calls. */
+/** Approximates `findCulprit` when the calls are not available. */
 export function culpritRow(conflict: Conflict): number {
   return rowsOf(conflict).at(-1) as number;
 }
 
-/** Did the operation see a value and change nothing? True for a read, and for a cas that found another value. */
+/** Returns whether the operation observed a value without changing it, as a read or a failed cas does. */
 export function isObservation({ invoke, end }: Call): boolean {
   return invoke.f === 'read' || end?.type === 'fail';
 }

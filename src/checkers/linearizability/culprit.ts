@@ -1,6 +1,6 @@
 /**
- * Finds the operation that cannot be explained, which a person should look at first. The rule is the same for every
- * object: before this operation returned there was an order, and with its answer there is none.
+ * Finds the culprit: the operation that cannot be linearized and that the user should look at first. For every data
+ * type, the history is linearizable until the culprit returns and is not linearizable afterwards.
  */
 import { type Call, asUnknown, isCertain } from '../calls.ts';
 import type { Model } from '../checker.ts';
@@ -11,14 +11,14 @@ import { modelTask } from './frontier/model-task.ts';
 import { type KeyQuestion, judgeKey } from './judge-key.ts';
 import { sentence, stretchSentence } from './sentences.ts';
 
-/** Evidence with more operations than this is left as it is. */
+/** Evidence with more operations than this is left unchanged. */
 const FEW = 60;
-/** Steps that the search may take on each of these small histories. */
+/** The step limit for the search on each reduced history. */
 const STEPS = 20_000;
-/** For a key with more operations, no part of the history is judged again. */
+/** Prefixes are not rechecked for keys with more operations than this. */
 const SHORT = 50_000;
 
-/** The same evidence with the culprit last; what is known to have happened is no longer called optional. */
+/** Moves the culprit to the end of the evidence, and stops marking completed operations as optional. */
 export function withCulprit(question: KeyQuestion, evidence: Evidence): Evidence {
   const { alone } = evidence;
   if (alone === undefined || alone.calls.length > FEW) return evidence;
@@ -37,8 +37,8 @@ function asHappened(
   const weak = small.flatMap((call, i) =>
     !isCertain(call) && isCertain(known[i] as Call) ? [i] : [],
   );
-  // An operation is shown as happened only if the culprit stays the same: without its own cause in the
-  // evidence it would itself be the one that cannot be placed.
+  // An operation is shown as completed only if the culprit stays the same. If its own cause is missing from the
+  // evidence, it would become the culprit itself.
   for (const some of [weak, ...weak.map((i) => [i])]) {
     const more = shown.map((call, i) => (some.includes(i) ? (known[i] as Call) : call));
     if (lastFailure(more, models) === at) shown = more;
@@ -64,14 +64,17 @@ function whyOf(
     : sentence(known, { kind: 'exhausted', op: at }, calls);
 }
 
-/** The return that no order can pass from any initial state; undefined: one of them has an order, or may have. */
+/**
+ * Returns the return that no linearization can pass from any initial state, or undefined if some initial state may
+ * admit a linearization.
+ */
 function lastFailure(
   calls: readonly Call[],
   models: readonly Model<unknown>[],
 ): number | undefined {
   let last: number | undefined;
   for (const model of models) {
-    // With `foresee` the search could fail before the return that cannot be passed.
+    // With `foresee`, the search could fail earlier than the offending return.
     const blind = Object.create(model, { foresee: { value: undefined } }) as Model<unknown>;
     const { answer } = judgeFrontier(modelTask(calls, blind), { limits: { steps: STEPS } });
     if (answer.type !== 'invalid') return undefined;
@@ -82,8 +85,8 @@ function lastFailure(
 }
 
 /**
- * Finds the culprit among operations that are wrong only together with others: the first at whose return the history
- * so far has no order. Undefined: it had none before either.
+ * Finds the culprit among operations that are invalid only in combination with others. It is the first one whose return
+ * makes the prefix non-linearizable. Returns undefined if the prefix was already non-linearizable.
  */
 export function culpritAmong(question: KeyQuestion, rows: readonly number[]): number | undefined {
   const { calls } = question;

@@ -1,12 +1,12 @@
 /**
- * The set of operations that have taken effect. It is nearly a prefix of all, since searches go along the history.
- * Equal sets have equal short texts.
+ * The set of linearized operations. Searches advance through the history in order, so the set is nearly a prefix and
+ * has a short canonical encoding.
  */
 export class DoneSet {
   readonly #has: Uint8Array;
-  /** All members below are in the set. */
+  /** Every index below this one is in the set. */
   #low = 0;
-  /** No member from here on is in the set. */
+  /** No index at or above this one is in the set. */
   #high = 0;
 
   constructor(size: number) {
@@ -29,7 +29,10 @@ export class DoneSet {
     while (this.#high > 0 && this.#has[this.#high - 1] === 0) this.#high--;
   }
 
-  /** The end of the full prefix, the number of characters that follow, and the rest, 15 members in each. */
+  /**
+   * Encodes the set as the length of its full prefix, the number of characters that follow, and a bitmap with 15
+   * members per character.
+   */
   text(): string {
     let words = '';
     for (let i = this.#low; i < this.#high; i += 15) {

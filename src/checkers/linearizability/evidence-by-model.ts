@@ -1,4 +1,4 @@
-/** Evidence for any object: by its model, by its parts, and by weakening its operations. */
+/** Finds evidence for any data type by using its model, splitting it into parts and weakening its operations. */
 import type { Call } from '../calls.ts';
 import type { Model } from '../checker.ts';
 import { builtInModel } from '../models/models.ts';
@@ -21,10 +21,13 @@ import { shrinkByModel, weakeningOf } from './shrink-by-model.ts';
 import { shrink } from './shrink.ts';
 import { inRowsOf } from './weaken.ts';
 
-/** Steps that the classical search may take to confirm small histories. */
+/** The step limit for the WGL search when it confirms a reduced history. */
 const CONFIRM_STEPS = 20_000;
 
-/** Finds evidence by the model alone, judged by the same algorithm and confirmed by another one. */
+/**
+ * Finds evidence using only the model. The original algorithm drives the shrinking, and a different one confirms the
+ * result.
+ */
 export function fromModel(
   question: KeyQuestion,
   judged: KeyAnswer,
@@ -50,10 +53,10 @@ export function fromModel(
   return evidenceAlone(question, { ...small, models }, confirmed);
 }
 
-/** At most this many operations are judged in all while a history is shrunk by its model. */
+/** The total number of operations that may be checked while shrinking a history with its model. */
 const TRIED_MAX = 200_000;
 
-/** Finds a stretch that has no order whatever state the object was in when it began; undefined: none is found. */
+/** Finds a window of the history that is not linearizable from any initial state, if there is one. */
 export function fromAnyStart(question: KeyQuestion, culprit: number): Evidence | undefined {
   const { calls, model, kind } = question;
   for (const { rows, stretch, whole } of stretchesBefore(calls, culprit)) {
@@ -72,10 +75,10 @@ export function fromAnyStart(question: KeyQuestion, culprit: number): Evidence |
   return undefined;
 }
 
-/** At most this many operations are judged in all while a stretch is shrunk, over all initial states. */
+/** The total number of operations that may be checked while shrinking a window, across all initial states. */
 const STRETCH_JUDGED = 400_000;
 
-/** Judges counters by their own rule, without a search; undefined: it does not apply. */
+/** Checks a counter with the chain rule instead of a search. Returns undefined if the rule does not apply. */
 function counted(calls: readonly Call[], start: unknown): Answer | undefined {
   if (typeof start !== 'number') return undefined;
   const { answer } = judgePlaces('matching', counterPlaces(calls, start));

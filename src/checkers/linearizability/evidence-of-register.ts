@@ -1,4 +1,7 @@
-/** Evidence for registers: weakened histories, and short stretches that have no order whatever came before. */
+/**
+ * Finds evidence for registers, in the form of weakened histories or short windows that are not linearizable from any
+ * initial value.
+ */
 import type { Value } from '../../base/operation.ts';
 import type { Call } from '../calls.ts';
 import { type Columns, isUnfit, registerColumns, seesAdd } from '../columns.ts';
@@ -14,7 +17,10 @@ import { inRowsOf } from './weaken.ts';
 import { judgeWgl } from './wgl.ts';
 import { judgeZones } from './zones.ts';
 
-/** Judges some operations of a key as columns. `sees`: the key sees an add, so absent and 0 are one value. */
+/**
+ * Checks a subset of a key's operations in columnar form. `hasAdd` means that the key has an add, so an absent value is
+ * equivalent to 0.
+ */
 function byColumns(
   calls: readonly Call[],
   initial: Value,
@@ -30,8 +36,8 @@ export function zones(calls: readonly Call[], { initial, calls: all }: KeyQuesti
 }
 
 /**
- * Shrinks a history by weakening it; undefined: it is not judged invalid again. `first`: rows that may be enough.
- * `searched`: the classical search found the conflict, so it cannot serve as the second checker.
+ * Shrinks a history by weakening it, or returns undefined if the violation cannot be reproduced. `first` lists the rows
+ * to try first. `searched` means that the WGL search found the conflict and therefore cannot confirm it.
  */
 export function fromShrinking(
   question: KeyQuestion,
@@ -47,10 +53,10 @@ export function fromShrinking(
   return evidenceAlone(question, { ...small, models }, confirmed);
 }
 
-/** At most this many steps are taken in all while a history is shrunk by a search. */
+/** The total step budget for shrinking a history with a search. */
 const SHRINK_STEPS = 8_000_000;
 
-/** Shrinks the history up to the return that cannot be passed. */
+/** Shrinks the prefix of the history that ends at the offending return. */
 export function fromWhole(
   question: KeyQuestion,
   prefix: readonly number[],
@@ -66,11 +72,11 @@ export function fromWhole(
   return fromShrinking(question, prefix, judge, { searched, trials });
 }
 
-/** Steps that the search may take on a stretch, and how many histories are judged to shrink one. */
+/** The step limit for searching a window, and the number of trials for shrinking it. */
 const STRETCH_STEPS = 50_000;
 const STRETCH_TRIALS = 200;
 
-/** Finds a stretch that has no order whatever value was there when it began; undefined: none is found. */
+/** Finds a window of the history that is not linearizable from any initial value, if there is one. */
 export function fromStretch(question: KeyQuestion, culprit: number): Evidence | undefined {
   const { calls, initial, model } = question;
   const sees = seesAdd(calls);
@@ -90,13 +96,13 @@ export function fromStretch(question: KeyQuestion, culprit: number): Evidence | 
   return undefined;
 }
 
-/** Values with which a stretch could begin: each that occurs in it, and one that does not. */
+/** Returns the possible initial values of a window: every value that occurs in it, plus one that does not. */
 function startsOf(stretch: readonly Call[], initial: Value): Value[] {
   const columns = registerColumns(stretch, initial);
   return isUnfit(columns) ? [] : [...columns.values, [['any other']]];
 }
 
-/** Runs the frontier search only to prove that there is no order. */
+/** Runs the frontier search only to prove that no linearization exists. */
 function refute(calls: readonly Call[], initial: Value, sees: boolean, steps: number): Answer {
   const options = { limits: { steps }, onlyInvalid: true };
   return byColumns(

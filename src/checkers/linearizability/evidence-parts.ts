@@ -1,4 +1,4 @@
-/** The type of evidence, and functions that all ways to find it share. */
+/** The evidence type and the helpers shared by all strategies for finding evidence. */
 import { type Call, isCertain } from '../calls.ts';
 import type { Model } from '../checker.ts';
 import { type Answer, type Conflict, culpritOf, notApplicable, rowsOf } from './conflict.ts';
@@ -8,22 +8,25 @@ import type { Small } from './shrink.ts';
 import { optionalOf, weakest } from './weaken.ts';
 
 export interface Evidence {
-  /** Rows in the order of their calls, except that the operation that cannot be placed is the last. */
+  /** The required rows in invocation order, except that the culprit is last. */
   readonly strong: readonly number[];
   readonly optional: readonly number[];
   readonly why: string;
   readonly confirmed: boolean;
-  /** The operations if they have no order by themselves; absent: only together with others. */
+  /**
+   * The operations, if they are non-linearizable on their own. It is absent if the violation depends on other
+   * operations.
+   */
   readonly alone?: Alone | undefined;
 }
 
-/** Operations that by themselves have no order. */
+/** A set of operations that is not linearizable on its own. */
 export interface Alone extends Small {
-  /** One model for each state in which the object can have begun. */
+  /** One model for each possible initial state. */
   readonly models: readonly Model<unknown>[];
 }
 
-/** Only the operations that the conflict names. */
+/** Returns evidence that consists only of the operations in the conflict. */
 export function plain({ calls }: KeyQuestion, conflict: Conflict): Evidence {
   return {
     strong: culpritLast(byCall(rowsOf(conflict)), culpritOf(calls, conflict)),
@@ -33,7 +36,9 @@ export function plain({ calls }: KeyQuestion, conflict: Conflict): Evidence {
   };
 }
 
-/** Evidence from operations that have no order by themselves; the text tells the outcomes as recorded. */
+/**
+ * Builds evidence from operations that are not linearizable on their own. The explanation uses their recorded outcomes.
+ */
 export function evidenceAlone({ calls }: KeyQuestion, alone: Alone, confirmed: boolean): Evidence {
   const { calls: small, rows, conflict } = alone;
   const recorded = rows.map((row) => calls[row] as Call);
@@ -47,12 +52,12 @@ export function evidenceAlone({ calls }: KeyQuestion, alone: Alone, confirmed: b
   };
 }
 
-/** The rows in the order of the calls, each once. */
+/** Sorts the rows in invocation order and removes duplicates. */
 export function byCall(rows: readonly number[]): number[] {
   return [...new Set(rows)].toSorted((x, y) => x - y);
 }
 
-/** The rows with the one that cannot be placed last. */
+/** Moves the culprit to the end of the rows. */
 export function culpritLast(
   rows: readonly number[],
   culprit: number | undefined,
@@ -61,20 +66,23 @@ export function culpritLast(
   return [...rows.filter((row) => row !== culprit), culprit];
 }
 
-/** Operations that follow each other, with their rows among all. `whole`: they begin with the history. */
+/**
+ * A contiguous window of operations with their rows in the full history. `whole` means that it starts at the beginning
+ * of the history.
+ */
 interface Stretch {
   readonly rows: readonly number[];
   readonly stretch: readonly Call[];
   readonly whole: boolean;
 }
 
-/** The first stretch begins this many returns before that of the culprit, the last one at most so many. */
+/** The minimum and maximum number of returns that a window spans before the culprit's. */
 const STRETCH_MIN = 4;
 const STRETCH_MAX = 512;
 
 /**
- * Stretches up to the return of the culprit, each twice as long as the one before. Of the operations called before a
- * stretch, or returning after the culprit, writers are optional and reads are left out.
+ * Yields windows that end at the culprit's return, doubling in length. Among operations that cross a window's boundary,
+ * writers become optional and reads are omitted.
  */
 export function* stretchesBefore(calls: readonly Call[], culprit: number): Iterable<Stretch> {
   const end = (calls[culprit] as Call).ret;
@@ -96,9 +104,9 @@ export function* stretchesBefore(calls: readonly Call[], culprit: number): Itera
   }
 }
 
-/** Invalid only if it is from each of the states in which the object can have begun. */
+/** Reports invalid only if the history is invalid from every possible initial state. */
 export function judgeFromAll<T>(starts: readonly T[], judge: (start: T) => Answer): Answer {
-  let answer = notApplicable('it can have begun in no way');
+  let answer = notApplicable('there is no possible initial state');
   for (const start of starts) {
     answer = judge(start);
     if (answer.type !== 'invalid') break;

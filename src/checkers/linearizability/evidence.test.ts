@@ -32,7 +32,7 @@ const history = (events: readonly HistoryEvent[], family: Family): History => ({
   nemesis: [],
 });
 
-/** The rows that are kept as recorded, and those that are kept in another form. */
+/** Builds the retained operations from rows that are kept as recorded and rows that are weakened. */
 function keeping(
   calls: readonly Call[],
   strong: readonly number[],
@@ -49,7 +49,7 @@ function confirms(calls: readonly Call[], kept: ReadonlyMap<number, Call>, model
   return confirmReason(calls, { calls: [...kept.values()], rows: [...kept.keys()] }, [model]);
 }
 
-/** Anomalies of random histories that are not linearizable. */
+/** Yields the anomalies of random non-linearizable histories. */
 function* anomalies(
   family: Family,
   count: number,
@@ -83,7 +83,7 @@ describe('every failure comes with evidence that a second checker accepts', () =
     for (const { anomaly, events } of anomalies(family, count, longest)) {
       failures++;
       const lines = events.map((e) => JSON.stringify(e)).join('\n');
-      // The search that found it is no second checker, and the brute force stops at 12 operations.
+      // The search that found the anomaly cannot confirm it, and brute force is limited to 12 operations.
       const { algorithm, of, confirmed } = anomaly.detail as Record<string, unknown>;
       if (algorithm === 'wgl' && (of as number) > 12) continue;
       expect(confirmed, `${JSON.stringify(anomaly)}\n${lines}`).toBe(true);
@@ -93,7 +93,7 @@ describe('every failure comes with evidence that a second checker accepts', () =
     expect(failures).toBeGreaterThan(count / 20);
   });
 
-  test('few operations suffice where many were recorded, and each of them is needed', () => {
+  test('reduces a long history to a few operations, each of which is necessary', () => {
     let strong = 0;
     let failures = 0;
     for (const { anomaly, calls } of anomalies(registerFamily(0), 300, 60)) {
@@ -123,7 +123,7 @@ describe('every failure comes with evidence that a second checker accepts', () =
   });
 });
 
-test('a stretch that fails whatever came before it blames the answer that has no place', () => {
+test('blames the offending response in a window that fails from every initial state', () => {
   const events: HistoryEvent[] = [];
   const add = (process: number, type: HistoryEvent['type'], f: string, value: number | null) =>
     events.push({
@@ -148,7 +148,7 @@ test('a stretch that fails whatever came before it blames the answer that has no
   expect(anomaly?.detail).toMatchObject({ confirmed: true });
 });
 
-describe('whatever the model', () => {
+describe('evidence for any model', () => {
   test.each([
     ['mutex', mutexFamily(), 60, 6],
     ['queue', queueFamily(true, 0), 20, 5],
@@ -161,7 +161,7 @@ describe('whatever the model', () => {
     ['append-list', listFamily(5), 40, 8],
     ['multi-register', multiRegisterFamily(), 20, 8],
     ['append-kv', textFamily(), 14, 8],
-  ] as const)('%s, %o: few of up to %d operations', (model, family, longest, few) => {
+  ] as const)('%s, %o: reduces up to %d operations to a few', (model, family, longest, few) => {
     let [failures, strong, confirmed] = [0, 0, 0];
     for (let i = 0; i < 100; i++) {
       const events = randomEvents(random(`any/${i}`), family, { operationsMax: longest });
@@ -181,7 +181,7 @@ describe('whatever the model', () => {
     expect(confirmed / failures).toBeGreaterThan(0.95);
   });
 
-  test('a model of the user’s too', () => {
+  test('supports a custom model', () => {
     const model = { ...mutexModel, name: 'mine' };
     let failures = 0;
     for (let i = 0; i < 20; i++) {
@@ -195,7 +195,7 @@ describe('whatever the model', () => {
   });
 });
 
-describe('the second checker believes nothing', () => {
+describe('independent confirmation', () => {
   const event = (
     index: number,
     process: number,
@@ -211,13 +211,15 @@ describe('the second checker believes nothing', () => {
   ])[0]?.calls as readonly Call[];
   const model = registerModel({ initial: null, nullIsZero: false }) as Model;
 
-  test('a write that somebody looks at may not be left out', () => {
+  test('rejects evidence that omits an observed write', () => {
     const read = keeping(calls, [1]);
-    expect(unfounded(calls, read)).toBe('operation 0 could have been seen');
+    expect(unfounded(calls, read)).toBe(
+      'the value of omitted operation 0 could have been observed',
+    );
     expect(confirms(calls, read, model)).toBe(false);
   });
 
-  test('an operation may not be moved, nor write or replace another value', () => {
+  test('rejects evidence that moves an operation or changes its values', () => {
     const write = calls[0] as Call;
     const open = { ...write, end: undefined, ret: 0x7fff_ffff };
     const weak = (call: Call) => unfounded(calls, keeping(calls, [1], new Map([[0, call]])));
@@ -225,18 +227,18 @@ describe('the second checker believes nothing', () => {
     expect(weak({ ...write })).toBe('operation 0 was moved');
     expect(weak({ ...open, call: 5 })).toBe('operation 0 was moved');
     expect(weak({ ...open, invoke: { ...open.invoke, value: 3 } })).toBe(
-      'operation 0 writes another value',
+      'operation 0 writes a different value',
     );
     expect(weak({ ...open, invoke: { ...open.invoke, f: 'cas', value: [7, 1] } })).toBe(
-      'operation 0 replaces another value',
+      'operation 0 replaces a different value',
     );
   });
 
-  test('what admits an order is no reason', () => {
+  test('rejects evidence that is linearizable', () => {
     expect(confirms(calls, keeping(calls, [0, 1]), model)).toBe(false);
   });
 
-  test('an add whose sum nobody knows may not be left out of a register', () => {
+  test('rejects register evidence that omits an add with an unknown sum', () => {
     const adds = callsByKey([
       event(0, 0, 'invoke', 'add', { value: 1 }),
       event(1, 1, 'invoke', 'read'),
@@ -244,11 +246,15 @@ describe('the second checker believes nothing', () => {
       event(3, 1, 'invoke', 'delete'),
       event(4, 1, 'ok', 'delete', { result: 1 }),
     ])[0]?.calls as readonly Call[];
-    expect(unfounded(adds, keeping(adds, [2]))).toBe('operation 0 could have been seen');
-    expect(unfounded(adds, keeping(adds, [0, 1]))).toBe('operation 2 could have been looked at');
+    expect(unfounded(adds, keeping(adds, [2]))).toBe(
+      'the value of omitted operation 0 could have been observed',
+    );
+    expect(unfounded(adds, keeping(adds, [0, 1]))).toBe(
+      'omitted operation 2 could have affected an operation that accepts any value',
+    );
   });
 
-  test('of counters and lists: claims that do not follow are refused', () => {
+  test('rejects counter and list conflicts that do not follow from the history', () => {
     const adds = callsByKey([
       event(0, 0, 'invoke', 'add', { value: 1 }),
       event(1, 0, 'ok', 'add', { value: 1, result: 1 }),
@@ -285,7 +291,7 @@ describe('the second checker believes nothing', () => {
   });
 });
 
-test('a value that is seen beside a long chain of replacements: the chain is cut', () => {
+test('shortens a long chain of replacements that is concurrent with an observed value', () => {
   const text = ['9 invoke write -7', '9 ok write -7'];
   for (let i = 1; i <= 3000; i++)
     text.push(`${i % 3} invoke getset ${i}`, `${i % 3} ok getset ${i} result=${i - 1}`);

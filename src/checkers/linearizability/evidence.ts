@@ -1,6 +1,6 @@
 /**
- * Turns "there is no order" into something that a person can check: a few operations, a sentence, and whether a
- * second checker agrees.
+ * Turns a conflict into an anomaly that a person can verify: a few operations, an explanation, and whether a second
+ * checker confirmed it.
  */
 import { type Call, type KeyName, isCertain, isUnknown } from '../calls.ts';
 import { builtInModel } from '../models/models.ts';
@@ -72,7 +72,7 @@ function evidenceOf(question: KeyQuestion, judged: KeyAnswer, conflict: Conflict
   }
 }
 
-/** Evidence from a part of the object that has no order by itself. */
+/** Returns evidence from a part of the object that is not linearizable on its own. */
 function fromPart(question: KeyQuestion, conflict: Conflict): Evidence | undefined {
   const { calls, kind, initial } = question;
   const culprit = culpritOf(calls, conflict);
@@ -105,8 +105,8 @@ function fromPlaces(question: KeyQuestion, kind: 'counter' | 'list', conflict: C
 }
 
 /**
- * The search gives the first return that cannot be passed. Operations called later are needed only if somebody saw
- * what they wrote. Mostly a short stretch before that return is enough, whatever the value was when it began.
+ * The search yields the first return that cannot be passed. Operations invoked after it matter only if their writes
+ * were observed. A short window before that return is usually enough, regardless of the value at its start.
  */
 function fromSearch(question: KeyQuestion, judged: KeyAnswer, conflict: Conflict): Evidence {
   const { calls, model, kind } = question;
@@ -119,7 +119,7 @@ function fromSearch(question: KeyQuestion, judged: KeyAnswer, conflict: Conflict
       ? (fromStretch(question, culprit) ?? fromWhole(question, prefix, by))
       : undefined;
   const found = shrunk ?? fromAnyStart(question, culprit) ?? fromModel(question, judged, conflict);
-  // If optional operations allow too many orders to confirm the small history, the whole is asked.
+  // If optional operations allow too many orders to confirm the reduced history, confirm the whole history instead.
   const happened = calls.filter((call) => isCertain(call) || isUnknown(call));
   const whole = (): boolean => refutedAgain(happened, [model], by === 'wgl');
   if (found !== undefined) return { ...found, confirmed: found.confirmed || whole() };
@@ -133,10 +133,13 @@ function fromSearch(question: KeyQuestion, judged: KeyAnswer, conflict: Conflict
   };
 }
 
-/** If the evidence could not be shrunk, only the last operations are named, at most this many. */
+/** The number of trailing operations to report if the evidence cannot be shrunk. */
 const WINDOW = 60;
 
-/** Queues and sets: the rule names the operations; a second checker confirms it on the elements concerned. */
+/**
+ * For queues and sets, the rule identifies the operations, and a second checker confirms the conflict on the affected
+ * elements.
+ */
 function fromRule(question: KeyQuestion, judged: KeyAnswer, conflict: Conflict): Evidence {
   const rule = plain(question, conflict);
   const small = fromModel(question, judged, conflict);

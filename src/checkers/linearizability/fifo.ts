@@ -1,12 +1,12 @@
 /**
- * First in, first out (after Henzinger, Sezgin and Vafeiadis, 2013). Element x goes before y if the put of x had
- * returned before the put of y was called, or the take of x before the take of y, or if only x was taken out. There
- * is a linearization if and only if the elements have an order that respects this. The order is built front to back:
- * the next element is any that no remaining one must precede. This depends only on the earliest returns among the
- * remaining elements, which only grow, so each element becomes ready once.
+ * Checks FIFO queues, following Henzinger, Sezgin and Vafeiadis (2013). Element x precedes y if the enqueue of x
+ * returned before the enqueue of y was invoked, if the same holds for their dequeues, or if only x was dequeued. A
+ * linearization exists if and only if the elements have an order that respects this relation. The order is built from
+ * front to back by choosing any element that no remaining element must precede. That depends only on the earliest
+ * returns among the remaining elements, which only increase, so each element becomes ready once.
  *
- * A dequeue that found the queue empty stands in that order like an element that was put in and taken out at one
- * moment: elements before it are out by then, elements after it are not yet in.
+ * A dequeue that found the queue empty is treated as an element that is enqueued and dequeued at the same instant.
+ * Earlier elements have left by then, and later ones have not yet entered.
  */
 import { firstWhere } from '../../base/first-where.ts';
 import { type Answer, type Conflict, notApplicable } from './conflict.ts';
@@ -19,10 +19,15 @@ export function judgeFifo(items: Items): Answer {
   const rows = all.reduce((n, { put, take }) => Math.max(n, put + 1, take + 1), 0);
   const line = lineUp(all, rows);
   const order = line && weave(line, rows);
-  return order ? { type: 'valid', order } : notApplicable('the elements admit no simple order');
+  return order
+    ? { type: 'valid', order }
+    : notApplicable('the queue rule found no order for the elements');
 }
 
-/** Gives elements that were overtaken, or inside before the queue was seen empty, to dequeues of unknown outcome. */
+/**
+ * Assigns to indeterminate dequeues the elements that were overtaken, or that were enqueued before the queue was
+ * observed to be empty.
+ */
 function handOver(items: Items): Conflict | undefined {
   const { elements, lost } = items;
   if (lost.length === 0) return undefined;
@@ -36,7 +41,7 @@ function handOver(items: Items): Conflict | undefined {
   return by === undefined ? undefined : { kind: 'left-behind', first: stuck.put, op: by.take };
 }
 
-/** For an element: of those that were put in after it, the one that was taken out first. */
+/** Returns a function that maps an element to the earliest dequeued element among those enqueued after it. */
 function overtakers(elements: readonly Item[]): (item: Item) => Item | undefined {
   const taken = elements.filter(({ take }) => take !== -1);
   const byPut = sortedBy(taken, ({ putCall }) => -putCall);
@@ -49,7 +54,7 @@ function overtakers(elements: readonly Item[]): (item: Item) => Item | undefined
     best[firstWhere(byPut.length, (i) => (byPut[i] as Item).putCall <= putRet) - 1];
 }
 
-/** Finds x and y where x was put in before y, but y was taken out before the take of x was called. */
+/** Finds x and y such that x was enqueued before y, but y was dequeued before the dequeue of x was invoked. */
 function overtaken(elements: readonly Item[]): Conflict | undefined {
   const byRet = sortedBy(elements, ({ putRet }) => putRet);
   let late: Item | undefined;
@@ -66,13 +71,13 @@ function overtaken(elements: readonly Item[]): Conflict | undefined {
   return undefined;
 }
 
-/** The items in an order that respects the rules above; undefined: there is none. */
+/** Sorts the items in an order that respects the precedence relation, or returns undefined if none exists. */
 function lineUp(items: readonly Item[], rows: number): Item[] | undefined {
   const putCall = new Sweep(items, (item) => item.putCall);
   const takeCall = new Sweep(items, (item) => item.takeCall);
   const putRets = sortedBy(items, (item) => item.putRet);
   const takeRets = sortedBy(items, (item) => item.takeRet);
-  // By the row of the put: it is in line; how many of the two sweeps have passed it.
+  // For each enqueue row, track whether it has been ordered and how many of the two sweeps have passed it.
   const [gone, passed] = [new Uint8Array(rows), new Uint8Array(rows)];
   const ready: Item[] = [];
   const pass = (item: Item): void => {
@@ -91,7 +96,10 @@ function lineUp(items: readonly Item[], rows: number): Item[] | undefined {
   return ready;
 }
 
-/** Merges puts and takes, each in the order of the items, so that real time is kept; undefined: that is impossible. */
+/**
+ * Interleaves the enqueues and dequeues, each in item order, so that real-time order is preserved. Returns undefined if
+ * that is impossible.
+ */
 function weave(line: readonly Item[], rows: number): number[] | undefined {
   const takes = line.filter(({ take }) => take !== -1);
   const putRets = sortedBy(line, (item) => item.putRet);
@@ -122,7 +130,7 @@ function weave(line: readonly Item[], rows: number): number[] | undefined {
     ) {
       place(put.put);
       p++;
-      // Such an item stands for a queue seen empty: it is put in and taken out at once.
+      // This item represents an observation of the empty queue, so it is enqueued and dequeued at once.
       if (put.put === put.take) t++;
     } else return undefined;
   }
@@ -130,11 +138,11 @@ function weave(line: readonly Item[], rows: number): number[] | undefined {
 }
 
 function sortedBy(items: readonly Item[], rank: (item: Item) => number): Item[] {
-  // Infinity - Infinity is no order.
+  // Compare for equality first, because Infinity - Infinity is NaN.
   return items.toSorted((x, y) => (rank(x) === rank(y) ? 0 : rank(x) - rank(y)));
 }
 
-/** Passes each item once, as the limit for its rank grows. */
+/** Visits each item once, in rank order, as the limit increases. */
 class Sweep {
   readonly #sorted: readonly Item[];
   readonly #rank: (item: Item) => number;

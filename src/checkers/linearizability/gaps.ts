@@ -1,8 +1,8 @@
 /**
- * Gives the gaps of a chain (`chain.ts`) to adds that were not told their places. Such an add must be called before any
- * operation at a later place returns, and must not have returned before one at an earlier place was called. Both
- * bounds grow with the place, so a greedy rule is exact: place by place, of the adds that were called early enough it
- * takes the one that returns first, and those that never returned last, in the order of their calls.
+ * Fills the gaps of a chain (`chain.ts`) with adds whose positions are unknown. Such an add must be invoked before any
+ * operation at a later position returns, and must not return before one at an earlier position is invoked. Both bounds
+ * increase with the position, so a greedy rule is exact. For each position, it chooses the earliest-returning add among
+ * those invoked early enough. Adds that never returned are chosen last, in invocation order.
  */
 import { Heap } from '../../base/heap.ts';
 import { NEVER } from '../calls.ts';
@@ -16,7 +16,10 @@ export class Gaps {
   readonly #begun: Heap;
   #next = 0;
 
-  /** `adds`: in the order of their calls; `until`: per place, the earliest return of what comes after its add. */
+  /**
+   * `adds` is in invocation order. `until` holds, for each position, the earliest return of any operation ordered after
+   * its add.
+   */
   constructor(adds: readonly number[], call: Int32Array, ret: Int32Array, until: Int32Array) {
     this.#adds = adds;
     this.#call = call;
@@ -24,7 +27,10 @@ export class Gaps {
     this.#begun = new Heap(ret.map((r, i) => (r === NEVER ? NEVER - ret.length + i : r)));
   }
 
-  /** The add for a gap. If none was called early enough, the next one is taken, and the chain will not hold. */
+  /**
+   * Returns the add that fills a gap. If none was invoked early enough, it returns the next one, and the chain check
+   * then fails.
+   */
   take(place: number): number {
     for (; this.#next < this.#adds.length; this.#next++) {
       const add = this.#adds[this.#next] as number;

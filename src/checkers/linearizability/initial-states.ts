@@ -1,19 +1,19 @@
 /**
- * Finds the states in which an object can have been when a stretch of its history began. Where no operation of the
- * stretch can tell states apart, one of them stands for all.
+ * Enumerates the states that an object could have had at the start of a window of its history. States that no operation
+ * in the window can distinguish are represented by one of them.
  */
 import type { Value } from '../../base/operation.ts';
 import { type Call, isCertain } from '../calls.ts';
 import type { ObjectKind } from '../models/models.ts';
 import { microsOf } from '../models/multi-register.ts';
 
-/** With more initial states than this none is tried. */
+/** The window is skipped if it has more initial states than this. */
 const STARTS_MAX = 300;
 
 /** A value that does not occur in the history. */
 const OTHER: Value = [['any other']];
 
-/** States of the built-in model; undefined: there are too many, or they are not known. */
+/** Returns states of the built-in model, or undefined if there are too many or they cannot be enumerated. */
 export function initialStatesOf(
   kind: ObjectKind | undefined,
   stretch: readonly Call[],
@@ -50,7 +50,7 @@ function values(stretch: readonly Call[]): Value[] {
   return [...new Map([...all, null, OTHER].map((v) => [JSON.stringify(v), v])).values()];
 }
 
-/** Numbers from which some of the additions lead to one that was seen, and one value that is no number. */
+/** Returns the numbers from which some subset of the adds reaches an observed value, plus one non-numeric value. */
 function sums(stretch: readonly Call[]): Value[] | undefined {
   let [down, up] = [0, 0];
   const seen: number[] = [];
@@ -68,7 +68,10 @@ function sums(stretch: readonly Call[]): Value[] | undefined {
   return [OTHER, ...Array.from({ length: high - low + 1 }, (_, i) => low + i)];
 }
 
-/** Prefixes of the texts that were read, as far as the stretch can have completed them; and the dead state. */
+/**
+ * Returns the prefixes of the strings that were read which the window's appends could have completed, plus the dead
+ * state.
+ */
 function texts(stretch: readonly Call[]): unknown[] {
   const appended = stretch
     .filter(({ invoke }) => invoke.f === 'append')
@@ -86,7 +89,7 @@ function texts(stretch: readonly Call[]): unknown[] {
   return [...starts];
 }
 
-/** Every combination of the values that each register shows or gets, with one other value for each. */
+/** Returns every combination of the values that each register reads or writes, plus one other value per register. */
 function contents(stretch: readonly Call[]): ReadonlyMap<string, Value>[] {
   const registers = new Map<string, Map<string, Value>>();
   for (const { invoke, end } of stretch)

@@ -1,4 +1,4 @@
-/** Chooses the cheapest algorithm that can judge a key, and says which it was. */
+/** Chooses the cheapest algorithm that can check a key, and reports which one was used. */
 import type { Value } from '../../base/operation.ts';
 import type { Call } from '../calls.ts';
 import type { Model } from '../checker.ts';
@@ -18,12 +18,15 @@ import { type ObjectPart, partsOfObject, woven } from './split.ts';
 import { type Reached, judgeWgl } from './wgl.ts';
 import { judgeZones } from './zones.ts';
 
-/** `auto`: the cheapest that applies; `zones`: only fast rules; `frontier`, `wgl`: only that search. */
+/**
+ * `auto` uses the cheapest applicable algorithm, and `zones` uses only the fast rules. `frontier` and `wgl` force that
+ * search.
+ */
 export type Algorithm = 'auto' | 'zones' | 'frontier' | 'wgl';
 
 /**
- * What judged a key: zones, the rules of counters, lists, queues and sets, or a search. `parts`: the key was split,
- * and each part was judged by the cheapest of these.
+ * The algorithm that checked a key. `parts` means that the key was split and each part was checked by the cheapest
+ * applicable algorithm.
  */
 export type JudgedBy =
   | 'zones'
@@ -39,36 +42,38 @@ export type JudgedBy =
 export interface KeyAnswer {
   readonly by: JudgedBy;
   readonly answer: Answer;
-  /** What zones, the chain rule or the frontier search judged; violations are planted into copies of it. */
+  /** The input that zones, the chain rule or the frontier search checked. The self-check mutates copies of it. */
   readonly columns?: Columns;
   readonly places?: Places;
-  /** The calls, if they were judged directly and by a built-in model: only then violations can be planted. */
+  /** The calls, if they were checked directly against a built-in model. Only then can the self-check mutate them. */
   readonly searched?: {
     readonly calls: readonly Call[];
     readonly kind: ObjectKind;
     /** Runs the same algorithm on other calls. */
     judge(calls: readonly Call[], limits: Limits): Answer;
   };
-  /** The frontier search: most configurations at once; and, if it found no order, the states still possible. */
+  /**
+   * The peak number of configurations in the frontier search and, if it failed, the states that were still possible.
+   */
   readonly widest?: number;
   readonly states?: readonly Value[];
 }
 
 export interface KeyQuestion {
   readonly calls: readonly Call[];
-  /** Undefined: a user's model, which only a search can judge. */
+  /** This is undefined for a custom model, which only a search can check. */
   readonly kind: ObjectKind | undefined;
   readonly initial: Value;
   readonly model: Model<unknown>;
   readonly algorithm: Algorithm;
   readonly limits: Limits;
-  /** Only the verdict: no linearization, and no evidence beyond the conflict. */
+  /** Whether to skip building a linearization and any evidence beyond the conflict. */
   readonly verdictOnly?: boolean | undefined;
-  /** Called now and then with how far a search has come. */
+  /** Called periodically with the position of the search. */
   readonly onReached?: ((reached: Reached) => void) | undefined;
 }
 
-/** Judges one key, with a linearization if it is valid and one is wanted. */
+/** Checks one key. A valid result includes a linearization if one was requested. */
 export function judgeKey(question: KeyQuestion): KeyAnswer {
   const { calls, algorithm, model, limits, onReached, verdictOnly } = question;
   const wantOrder = verdictOnly !== true;
@@ -88,13 +93,13 @@ export function judgeKey(question: KeyQuestion): KeyAnswer {
   };
 }
 
-/** First asks the fast rules for a refutation, then the search. */
+/** Tries to refute the history with the fast rules, and falls back to the search. */
 function refutedOrSearched(question: KeyQuestion): Answer {
   const fast = question.algorithm === 'auto' ? judgeFast(question)?.answer : undefined;
   return fast?.type === 'invalid' ? fast : frontierAnswer(question, question).answer;
 }
 
-/** How to run the same algorithm on other calls of the key. */
+/** Returns a handle that reruns the same algorithm on other calls for this key. */
 function again(
   { calls, kind, initial, algorithm }: KeyQuestion,
   ask: (other: KeyQuestion) => Answer | undefined,
@@ -103,14 +108,14 @@ function again(
   const judge = (other: readonly Call[], limits: Limits): Answer => {
     const model = builtInModel(kind, other, initial);
     const answer = ask({ calls: other, kind, initial, model, algorithm, limits });
-    return answer ?? notApplicable('another algorithm');
+    return answer ?? notApplicable('the algorithm does not apply to these calls');
   };
   return { searched: { calls, kind, judge } };
 }
 
 const STATES_SHOWN = 10;
 
-/** Runs the frontier search: on columns if the key is a register that fits them, else on the model. */
+/** Runs the frontier search, on columns if the key is a register that fits them, and on the model otherwise. */
 function frontierAnswer(
   { calls, kind, initial, model }: KeyQuestion,
   options: Parameters<typeof judgeFrontier>[1],
@@ -156,7 +161,7 @@ function judgeRegister({ calls, initial, verdictOnly }: KeyQuestion): KeyAnswer 
   return { by: 'zones', answer: judgeZones(columns, verdictOnly !== true), columns };
 }
 
-/** Valid if every part is. If some are not, reports the earliest return at which one of them fails. */
+/** The key is valid if every part is. Otherwise, this reports the earliest return at which a part fails. */
 function judgeParts(question: KeyQuestion, parts: readonly ObjectPart[]): KeyAnswer {
   const { calls } = question;
   const orders: number[][] = [];

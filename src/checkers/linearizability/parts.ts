@@ -1,14 +1,14 @@
 /**
- * Parts of an object that have a history of their own: the elements of a queue, a stack, a set or a list, the
- * registers of a multi-register. If the whole history has an order, the same order restricted to some parts explains
- * their history. So if the history of some parts has no order, the whole has none.
+ * Projects a history onto parts of an object: the elements of a queue, stack, set or list, or the registers of a
+ * multi-register. A linearization of the whole history also linearizes any projection, so a non-linearizable projection
+ * proves that the whole is not linearizable.
  */
 import type { Value } from '../../base/operation.ts';
 import { microsOf } from '../models/multi-register.ts';
 import { type Call, isTake } from '../calls.ts';
 import type { ObjectKind } from '../models/models.ts';
 
-/** The parts that an operation names, as text; undefined: such an object has no parts. */
+/** Returns the serialized parts that an operation touches, or undefined if this kind of object has no parts. */
 export function partsNamed(kind: ObjectKind | undefined, call: Call): string[] | undefined {
   switch (kind) {
     case 'queue':
@@ -24,7 +24,7 @@ export function partsNamed(kind: ObjectKind | undefined, call: Call): string[] |
   }
 }
 
-/** The operation restricted to some parts; undefined: it touches none of them. */
+/** Projects the operation onto the given parts, or returns undefined if it touches none of them. */
 export function seenThrough(
   kind: ObjectKind | undefined,
   call: Call,
@@ -49,12 +49,12 @@ export function seenThrough(
   const [element] = elements(call);
   if (element !== undefined && !kept(element)) return undefined;
   if (invoke.f !== 'append' || end?.result === undefined) return call;
-  // Its place among all elements is not its place among some.
+  // Drop the returned position, because it does not apply to a subset of the elements.
   const { result: _, ...rest } = end;
   return { ...call, end: rest };
 }
 
-/** The elements that an operation names: none for a dequeue that found nothing or has no known answer. */
+/** Returns the elements that an operation touches. An empty or indeterminate dequeue touches none. */
 function elements(call: Call): readonly Value[] {
   const { invoke, end } = call;
   if (invoke.f === 'read') return Array.isArray(end?.value) ? (end.value as readonly Value[]) : [];

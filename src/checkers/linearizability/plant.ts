@@ -1,9 +1,11 @@
-/** The kinds of violations that are planted into copies of a history, and how a place for them is chosen. */
+/** Defines the violations that the self-check injects into copies of a history, and how their locations are chosen. */
 
 export const PLANTS = ['stale read', 'lost update', 'phantom', 'reordered pair'] as const;
 export type Plant = (typeof PLANTS)[number];
 
-/** At most this many operations are tried as the place for a violation, and looked at for that in all. */
+/**
+ * The maximum number of candidate locations for a violation, and the total number of operations examined to find one.
+ */
 const TRIES = 40;
 const LOOKS = 4_000_000;
 
@@ -17,7 +19,7 @@ export function middle<T>(rows: readonly T[]): T | undefined {
   return rows[rows.length >> 1];
 }
 
-/** Some rows of a history of n operations, spread over all of it, beginning in the middle. */
+/** Samples rows evenly from a history of `n` operations, starting in the middle. */
 export function fromMiddle<T>(rows: readonly T[], n: number): T[] {
   const tries = Math.max(2, Math.min(TRIES, Math.floor(LOOKS / (n + 1))));
   const step = Math.max(1, Math.floor(rows.length / tries));
@@ -25,7 +27,7 @@ export function fromMiddle<T>(rows: readonly T[], n: number): T[] {
   return [...some.slice(some.length >> 1), ...some.slice(0, some.length >> 1)];
 }
 
-/** Steps that a search may take to find a planted violation. */
+/** Returns the step limit for finding an injected violation. */
 export function stepsToRefute(operations: number): number {
   return Math.max(100_000, 4 * operations);
 }

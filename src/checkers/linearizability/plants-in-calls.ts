@@ -1,11 +1,11 @@
 /**
- * Plants one sure violation into a copy of a key's calls, for objects other than registers with known values:
+ * Injects one definite violation into a copy of a key's calls, for objects that have no columnar form:
  *
- * - *phantom*: an answer holds something that nobody wrote;
- * - *lost update*: two clients hold one lock; one element is taken out twice; or no later read shows an element that
- *   was surely added before;
- * - *stale read*: one read lacks an element that was surely added before it began;
- * - *reordered pair*: the answers of two reads, or of two dequeues, one after the other, are swapped.
+ * - *phantom*: a result contains a value that was never written;
+ * - *lost update*: two clients hold the same lock, an element is dequeued twice, or all later reads miss an added
+ *   element;
+ * - *stale read*: one read misses an element that was added before it was invoked;
+ * - *reordered pair*: the results of two consecutive reads or dequeues are swapped.
  */
 import type { Value } from '../../base/operation.ts';
 import type { HistoryEvent } from '../../history/event.ts';
@@ -13,7 +13,7 @@ import { type Call, type Id, idOf, isFailed, isOk, isPut, isTake, isUnknown } fr
 import type { ObjectKind } from '../models/models.ts';
 import { fromMiddle, middle, type Plant } from './plant.ts';
 
-/** A copy of the calls with the violation; undefined: the history has no place for it. */
+/** Returns a copy of the calls with the violation, or undefined if the history has no suitable location. */
 export function plantInCalls(
   calls: readonly Call[],
   kind: ObjectKind,
@@ -38,7 +38,7 @@ export function plantInCalls(
   }
 }
 
-const NOBODY: Value = [['nobody wrote this']];
+const NOBODY: Value = [['never written']];
 
 function phantom(calls: readonly Call[]): Call[] | undefined {
   const seen = calls.filter((call) => isOk(call) && phantomAnswer(call) !== undefined);
@@ -46,7 +46,7 @@ function phantom(calls: readonly Call[]): Call[] | undefined {
   return call && answering(calls, new Map([[call, { value: phantomAnswer(call) as Value }]]));
 }
 
-/** The answer with something in it that nobody wrote; undefined: the answer shows no value. */
+/** Returns the operation's result with a value that was never written, or undefined if the result carries no value. */
 function phantomAnswer({ invoke: { f }, end }: Call): Value | undefined {
   if (['read', 'get', 'dequeue', 'pop'].includes(f)) return NOBODY;
   const micros = end?.value;
@@ -58,7 +58,7 @@ function phantomAnswer({ invoke: { f }, end }: Call): Value | undefined {
   return micros.map((micro, i) => (i === at ? [micro[0], micro[1], NOBODY] : micro)) as Value;
 }
 
-/** Turns so many releases into acquisitions that one of these must find the lock held. */
+/** Turns enough releases into acquires that one of the acquires must find the lock held. */
 function twoHolders(calls: readonly Call[]): Call[] | undefined {
   const acquired = calls.filter((call) => call.invoke.f === 'acquire' && isOk(call)).length;
   const releases = calls.filter((call) => call.invoke.f === 'release' && !isFailed(call));
@@ -73,7 +73,7 @@ function twoHolders(calls: readonly Call[]): Call[] | undefined {
 
 const FLIPS_MAX = 3;
 
-/** Gives a dequeue or pop an element that was put in once and that another one took out. */
+/** Makes a dequeue or pop return an element that was inserted once and that another operation already removed. */
 function takenTwice(calls: readonly Call[]): Call[] | undefined {
   const takes = [...takesOfOne(calls).keys()];
   const [first, second] = [middle(takes), takes.at(-1)];
@@ -81,7 +81,7 @@ function takenTwice(calls: readonly Call[]): Call[] | undefined {
   return answering(calls, new Map([[second, { value: first.end?.value as Value }]]));
 }
 
-/** Swaps two elements taken out, each put in once, so that they come out in the wrong order. */
+/** Swaps the results of two dequeues of unique elements so that they violate FIFO order. */
 function overtaken(calls: readonly Call[]): Call[] | undefined {
   const takes = [...takesOfOne(calls)];
   for (const [x, put] of fromMiddle(takes, calls.length)) {
@@ -101,7 +101,7 @@ function answersExchanged(calls: readonly Call[], x: Call, y: Call): Call[] {
   );
 }
 
-/** Removes an element that was surely added from one read that began later, or from all of them. */
+/** Removes a definitely added element from one later read, or from all later reads. */
 function lacking(calls: readonly Call[], plant: Plant): Call[] | undefined {
   const adds = onlyAdded(calls);
   const reads = calls.filter(isListRead);
@@ -115,11 +115,11 @@ function lacking(calls: readonly Call[], plant: Plant): Call[] | undefined {
   return undefined;
 }
 
-/** Turns the answer of a `contains` to "no", though the element was surely added and surely not removed. */
+/** Makes a `contains` return false for an element that was definitely added and not removed. */
 function denied(calls: readonly Call[]): Call[] | undefined {
   const adds = onlyAdded(calls);
   const asked = calls.filter((call) => call.invoke.f === 'contains' && isOk(call));
-  // If elements are also removed, look for one whose last change, an add, overlapped no other change.
+  // If elements can be removed, look for one whose last update is an add that overlaps no other update.
   const late = asked.find(
     (call) => (adds.get(elementOf(call))?.ret ?? Infinity) < call.call && isIn(call),
   );
@@ -128,7 +128,7 @@ function denied(calls: readonly Call[]): Call[] | undefined {
   return call && answering(calls, new Map([[call, { result: 0 }]]));
 }
 
-/** Was the element added last by an operation that overlapped no other change of it? */
+/** Returns whether the element's last update is an add that overlaps no other update of it. */
 function untouched(calls: readonly Call[], asked: Call): boolean {
   const element = elementOf(asked);
   const writes = calls.filter(
@@ -151,7 +151,7 @@ function isIn({ end }: Call): boolean {
   return end?.result === 1 || end?.result === 'true';
 }
 
-/** Swaps two reads, where the later one shows an element whose add was called after the first had ended. */
+/** Swaps two reads, where the later one contains an element whose add was invoked after the earlier one returned. */
 function exchangedReads(calls: readonly Call[]): Call[] | undefined {
   const adds = onlyAdded(calls);
   const reads = calls.filter(isListRead);
@@ -165,7 +165,7 @@ function exchangedReads(calls: readonly Call[]): Call[] | undefined {
   return undefined;
 }
 
-/** The add of each element that was surely added, once, and never removed. */
+/** Maps each element that was definitely added exactly once and never removed to its add. */
 function onlyAdded(calls: readonly Call[]): ReadonlyMap<Id, Call> {
   const adds = new Map<Id, Call>();
   const unsure = new Set<Id>();
@@ -180,7 +180,7 @@ function onlyAdded(calls: readonly Call[]): ReadonlyMap<Id, Call> {
   return adds;
 }
 
-/** The operations that took out an element that was put in once, each with the one that put it in. */
+/** Maps each dequeue of a uniquely enqueued element to the corresponding enqueue. */
 function takesOfOne(calls: readonly Call[]): ReadonlyMap<Call, Call> {
   const puts = Map.groupBy(
     calls.filter((call) => isPut(call) && !isFailed(call)),
@@ -199,7 +199,7 @@ function isListRead(call: Call): boolean {
   return call.invoke.f === 'read' && isOk(call) && Array.isArray(call.end?.value);
 }
 
-/** The element that an operation puts in or takes out. */
+/** Returns the element that an operation inserts or removes. */
 function elementOf(call: Call): Id {
   return idOf(isTake(call) ? call.end?.value : call.invoke.value);
 }
@@ -216,7 +216,7 @@ function listOf({ end }: Call): readonly Value[] {
   return end?.value as readonly Value[];
 }
 
-/** The calls with other answers. */
+/** Returns a copy of the calls with the given completions overridden. */
 function answering(
   calls: readonly Call[],
   answers: ReadonlyMap<Call, Partial<HistoryEvent>>,

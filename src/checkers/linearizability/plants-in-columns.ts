@@ -1,19 +1,19 @@
 /**
- * Plants one violation into a copy of the columns of a register. Each is certain, even if values repeat:
+ * Injects one violation into a copy of a register's columns. Each violation is definite even if values repeat:
  *
- * - *stale read*: a read gets a value that was *gone*. That means: some operation that completed before the read
- *   began saw or wrote another value, and every writer of the old value called before the read ended had returned
- *   before that operation was called;
- * - *lost update*: a replacement gets such a value as the one that it replaced;
- * - *phantom*: a read gets a value that nobody wrote;
- * - *reordered pair*: two reads, one after the other, swap values, where no writer of the later value was called
- *   before the earlier read had ended.
+ * - *stale read*: a read returns an *overwritten* value. That means that an operation that completed before the read
+ *   was invoked observed or wrote a different value, and that every writer of the old value that was invoked before
+ *   the read returned had itself returned before that operation was invoked;
+ * - *lost update*: a read-modify-write replaces an overwritten value;
+ * - *phantom*: a read returns a value that was never written;
+ * - *reordered pair*: two consecutive reads swap values, and no writer of the later value was invoked before the
+ *   earlier read returned.
  */
 import { NEVER } from '../calls.ts';
 import { CAS, type Columns, NOT, READ, changed } from '../columns.ts';
 import { fromMiddle, middle, type Plant, rowsWhere } from './plant.ts';
 
-/** A copy of the columns with the violation; undefined: the history has no place for it. */
+/** Returns a copy of the columns with the violation, or undefined if the history has no suitable location. */
 export function plantInColumns(c: Columns, plant: Plant): Columns | undefined {
   const reads = rowsWhere(c.n, (i) => c.f[i] === READ);
   switch (plant) {
@@ -33,7 +33,7 @@ export function plantInColumns(c: Columns, plant: Plant): Columns | undefined {
   }
 }
 
-/** Gives one of the operations a value that was gone when it began. */
+/** Gives one of the operations a value that had been overwritten before it was invoked. */
 function withGone(c: Columns, rows: readonly number[]): Columns | undefined {
   for (const i of fromMiddle(rows, c.n)) {
     const value = goneBefore(c, i);
@@ -42,12 +42,12 @@ function withGone(c: Columns, rows: readonly number[]): Columns | undefined {
   return undefined;
 }
 
-/** A value that was not there at any time from the call of i to its return: the last one that went. */
+/** Returns the most recently overwritten value that the register cannot have held at any time during operation `i`. */
 function goneBefore(c: Columns, i: number): number | undefined {
   const [begin, end] = [c.call[i] as number, c.ret[i] as number];
-  /** Of the operations that completed before i began: the one called last, and the last one with another value. */
+  /** Among the operations that completed before `i`, the last one invoked and the last one with a different value. */
   let [last, other] = [-1, -1];
-  /** Per value: the latest return of its writers that i could have seen; -2: there is none. */
+  /** For each value, the latest return among its writers that `i` could have observed, or -2 if there is none. */
   const until = new Int32Array(c.size).fill(-2);
   until[0] = -1;
   for (let j = 0; j < c.n; j++) {
@@ -78,7 +78,7 @@ function goneBefore(c: Columns, i: number): number | undefined {
 }
 
 function withExchanged(c: Columns, reads: readonly number[]): Columns | undefined {
-  /** Per value: the call of its first writer. */
+  /** The invocation of each value's first writer. */
   const written = new Int32Array(c.size).fill(NEVER);
   written[0] = -1;
   for (let j = 0; j < c.n; j++) {
@@ -101,7 +101,7 @@ function withExchanged(c: Columns, reads: readonly number[]): Columns | undefine
   return undefined;
 }
 
-/** The value that an operation saw or wrote. */
+/** Returns the value that an operation observed or wrote. */
 function told(c: Columns, i: number): number {
   return (c.f[i] === CAS ? c.b[i] : c.a[i]) as number;
 }

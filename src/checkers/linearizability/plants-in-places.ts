@@ -1,9 +1,9 @@
-/** Plants one violation into a copy of the places of a counter or a list. */
+/** Injects one violation into a copy of the positions of a counter or list. */
 import { NEVER } from '../calls.ts';
 import { MADE, type Places, SAW } from './chain.ts';
 import { fromMiddle, middle, type Plant, rowsWhere } from './plant.ts';
 
-/** A copy of the places with the violation; undefined: the history has no place for it. */
+/** Returns a copy of the positions with the violation, or undefined if the history has no suitable location. */
 export function plantInPlaces(p: Places, plant: Plant): Places | undefined {
   const reads = rowsWhere(p.n, (i) => p.kind[i] === SAW);
   const adds = rowsWhere(p.n, (i) => p.kind[i] === MADE && p.ret[i] !== NEVER);

@@ -29,7 +29,7 @@ import { plantInPlaces } from './plants-in-places.ts';
 import { measurePower } from './power.ts';
 import { judgeZones } from './zones.ts';
 
-/** Columns as operations again, values being their ids. */
+/** Converts columns back to operations, using value IDs as the values. */
 function asCalls(c: Columns): Call[] {
   return Array.from({ length: c.n }, (_, i) => {
     const f = c.f[i] === READ ? 'read' : c.f[i] === CAS ? 'cas' : 'write';
@@ -50,7 +50,7 @@ const count = (planted: Map<Plant, number>, plant: Plant): unknown =>
   planted.set(plant, (planted.get(plant) ?? 0) + 1);
 
 test.each([registerFamily(0), registerFamily(2), registerFamily(4, 2)])(
-  'what is planted into a %o is a violation',
+  'every mutation of a %o is a real violation',
   (family) => {
     const planted = none();
     for (let i = 0; i < 1500; i++) {
@@ -75,7 +75,7 @@ test.each([registerFamily(0), registerFamily(2), registerFamily(4, 2)])(
 test.each([
   [counterFamily(1, 0), counterPlaces],
   [listFamily(10), listPlaces],
-] as const)('what is planted into a %o is found', (family, placesOf) => {
+] as const)('every mutation of a %o is detected', (family, placesOf) => {
   const planted = none();
   for (let i = 0; i < 500; i++) {
     const events = randomEvents(random(`power/${i}`), family, { operationsMax: 30, sound: true });
@@ -91,7 +91,7 @@ test.each([
   for (const plant of PLANTS) expect(planted.get(plant), plant).toBeGreaterThan(50);
 });
 
-/** What can be planted where no columns and no places tell more. */
+/** The mutations available for objects that have neither columns nor positions. */
 const IN_CALLS: readonly (readonly [ObjectKind, Family, readonly Plant[]])[] = [
   ['mutex', mutexFamily(), ['lost update']],
   ['queue', queueFamily(true, 0), ['phantom', 'lost update', 'reordered pair']],
@@ -104,7 +104,7 @@ const IN_CALLS: readonly (readonly [ObjectKind, Family, readonly Plant[]])[] = [
 ];
 
 describe.each(IN_CALLS)('%s', (kind, family, possible) => {
-  test('what is planted is a violation, and the algorithm that judged finds it', () => {
+  test('injects real violations that the original algorithm detects', () => {
     const planted = none();
     for (let i = 0; i < 600; i++) {
       const shape = { operationsMax: 11, sound: true };
@@ -130,12 +130,12 @@ describe.each(IN_CALLS)('%s', (kind, family, possible) => {
   });
 });
 
-test('nothing is planted where nothing was judged', () => {
+test('injects nothing if no key was checked', () => {
   expect(measurePower([])).toEqual({ planted: 0, found: 0 });
   expect(measurePower([{ by: 'wgl', answer: { type: 'valid', order: [] } }]).planted).toBe(0);
 });
 
-test('a checker that finds nothing has no power', () => {
+test('fails the self-check for a checker that detects nothing', () => {
   const { calls } = callsByKey(
     randomEvents(random('power/1'), registerFamily(3), { operationsMin: 9, sound: true }),
   )[0] as { calls: readonly Call[] };

@@ -1,7 +1,7 @@
 /**
- * Measures whether the checker would have found a violation. Violations are planted into copies of what was judged
- * (`plants-in-columns.ts`, `plants-in-places.ts`, `plants-in-calls.ts`), each certain because of real time, and the
- * same algorithm judges the copies. If it misses one, its `valid` is worth nothing.
+ * The self-check, which tests whether the checker would have detected a violation. It injects violations that real-time
+ * order makes definite into copies of the checked data (`mutate-columns.ts`, `mutate-positions.ts`, `mutate-calls.ts`)
+ * and runs the same algorithm on them. If the algorithm misses one, its `valid` verdict cannot be trusted.
  */
 import { type Call, asUnknown } from '../calls.ts';
 import { type Columns, firstOf } from '../columns.ts';
@@ -15,18 +15,21 @@ import { plantInColumns } from './plants-in-columns.ts';
 import { plantInPlaces } from './plants-in-places.ts';
 import { judgeZones } from './zones.ts';
 
-/** How many violations were planted, and how many of them were found. */
+/** The number of violations that the self-check injected, and the number that the checker detected. */
 export interface Power {
   readonly planted: number;
   readonly found: number;
 }
 
-/** At most this many rows are judged again in all, so that the trial costs less than the check. */
+/** The total number of rows to recheck, which keeps the self-check cheaper than the check. */
 const ROWS_MAX = 500_000;
-/** Only this many operations of longer keys are used: if the beginning has no order, the whole has none. */
+/**
+ * Only this many operations of a longer key are used, because a non-linearizable prefix makes the whole history
+ * non-linearizable.
+ */
 const BEGINNING = 50_000;
 
-/** Plants each kind once into each key, the largest keys first, until `ROWS_MAX` is reached. */
+/** Injects each kind of violation once per key, largest keys first, until `ROWS_MAX` is reached. */
 export function measurePower(keys: readonly KeyAnswer[]): Power {
   return plantInOrder(plantingOrder(keys.map(sizeOf)), (key) => plantInto(keys[key] as KeyAnswer));
 }
@@ -35,13 +38,19 @@ function sizeOf(key: KeyAnswer): number {
   return (key.columns ?? key.places)?.n ?? key.searched?.calls.length ?? 0;
 }
 
-/** Keys in the order in which they get violations: `sure` ones in any case, others only while nothing was planted. */
+/**
+ * The order in which keys are mutated. Keys in `required` are always mutated, and the others only until one violation
+ * has been injected.
+ */
 export interface Planting {
   readonly order: readonly number[];
   readonly sure: ReadonlySet<number>;
 }
 
-/** The largest keys first; `sizes`: how many operations each has; `share`: of all keys, where these are some. */
+/**
+ * Orders the keys from largest to smallest. `sizes` holds their operation counts, and `share` is the fraction of all
+ * keys that they represent.
+ */
 export function plantingOrder(sizes: readonly number[], share = 1): Planting {
   const size = (key: number): number => sizes[key] as number;
   const order = [...sizes.keys()].sort((x, y) => size(y) - size(x));
@@ -55,7 +64,7 @@ export function plantingOrder(sizes: readonly number[], share = 1): Planting {
   return { order, sure };
 }
 
-/** The sum of what `plant` did to the keys. */
+/** Applies `mutate` to the keys in order and sums the results. */
 export function plantInOrder({ order, sure }: Planting, plant: (key: number) => Power): Power {
   let [planted, found] = [0, 0];
   for (const key of order) {
@@ -67,13 +76,15 @@ export function plantInOrder({ order, sure }: Planting, plant: (key: number) => 
   return { planted, found };
 }
 
-/** Plants each kind once into one key, if the key has a place for it. */
+/** Injects each kind of violation once into a key, where the key has a suitable location. */
 export function plantInto(key: KeyAnswer): Power {
   const caught = PLANTS.map((plant) => tryPlant(key, plant)).filter((found) => found !== undefined);
   return { planted: caught.length, found: caught.filter(Boolean).length };
 }
 
-/** Was the planted violation found? Undefined: the key has no place for it, or a limit was reached. */
+/**
+ * Returns whether the injected violation was detected, or undefined if it could not be injected or a limit was reached.
+ */
 function tryPlant(key: KeyAnswer, plant: Plant): boolean | undefined {
   if (key.columns !== undefined)
     return tryInColumns(key.columns, plant, key.by === 'zones' ? refutedByZones : refuted);
@@ -88,14 +99,14 @@ function tryPlant(key: KeyAnswer, plant: Plant): boolean | undefined {
       ? tryInCalls(key.searched, beginning(calls, BEGINNING), plant)
       : undefined;
   caught ??= tryInCalls(key.searched, calls, plant);
-  // There may be too many operations of unknown outcome before it; at the beginning there are few.
+  // Too many indeterminate operations may precede the violation. A short prefix has fewer of them.
   for (const length of BEGINNINGS)
     if (caught === undefined && calls.length > length)
       caught = tryInCalls(key.searched, beginning(calls, length), plant);
   return caught;
 }
 
-/** Plants into the beginning of long columns, and into the whole only if the beginning has no place. */
+/** Mutates a prefix of long columns, and falls back to the whole if the prefix has no suitable location. */
 function tryInColumns(
   columns: Columns,
   plant: Plant,
@@ -111,7 +122,7 @@ function tryInColumns(
 
 const BEGINNINGS = [200, 40, 10];
 
-/** The first operations; those still open at the end of them stay open. */
+/** Returns a prefix of the calls. Operations that are still open at its end become indeterminate. */
 function beginning(calls: readonly Call[], length: number): Call[] {
   const end = (calls[length] as Call).call;
   return calls.slice(0, length).map((call) => (call.ret > end ? asUnknown(call) : call));

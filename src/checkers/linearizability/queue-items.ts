@@ -1,25 +1,28 @@
 /**
- * Finds for each element of a queue or a stack when it was put in and taken out; and for each dequeue that found the
- * queue empty, at which moment that can have been right.
+ * Determines when each element of a queue or stack was inserted and removed, and when each empty dequeue could have
+ * taken effect.
  *
- * *Seen empty*: an element was surely inside from the return of its put to the call of its take. A dequeue that found
- * nothing was right if there is a moment between its call and its return at which no element was surely inside.
+ * *Empty dequeues*: an element is definitely present from the return of its enqueue to the invocation of its dequeue.
+ * An empty dequeue is legal if no element is definitely present at some instant between its invocation and its return.
  *
- * *Dequeues of unknown outcome* may have taken out elements that no other dequeue returned. Some elements must have
- * been gone by some moment, because the queue was seen empty or a later element came out first. These are assigned to
- * such dequeues, the most urgent element to the one that was called first. If that fails, every other assignment
- * fails too.
+ * *Indeterminate dequeues* may have removed elements that no other dequeue returned. Some elements must be gone by a
+ * deadline, because the queue was observed to be empty or a later element was dequeued first. They are assigned to
+ * indeterminate dequeues by matching the earliest deadline with the earliest invocation. If that assignment fails, so
+ * does every other.
  */
 import { firstWhere } from '../../base/first-where.ts';
 import { type Call, type Id, NEVER, idOf, isPut, isTake, isUnknown } from '../calls.ts';
 import type { Conflict } from './conflict.ts';
 
-/** An element; or a dequeue that found nothing, treated as an element put in and taken out at one moment. */
+/** An element, or an empty dequeue treated as an element that is inserted and removed at the same instant. */
 export interface Item {
-  /** Rows; `take` -1: never taken out. */
+  /** The rows of the enqueue and the dequeue. `take` is -1 if the element was never dequeued. */
   readonly put: number;
   take: number;
-  /** Ranks of the calls and returns of put and take. `NEVER`: it did not return; `Infinity`: never taken out. */
+  /**
+   * The event ranks of the enqueue and the dequeue. `NEVER` means that it did not return, and `Infinity` that there was
+   * no dequeue.
+   */
   readonly putCall: number;
   putRet: number;
   takeCall: number;
@@ -27,14 +30,14 @@ export interface Item {
 }
 
 export interface Items {
-  /** Elements that were surely put in, or taken out. */
+  /** The elements that were definitely enqueued or dequeued. */
   readonly elements: readonly Item[];
   readonly empties: readonly Item[];
-  /** Dequeues without a known outcome, in the order of their calls. */
+  /** The indeterminate dequeues, in invocation order. */
   readonly lost: readonly { readonly row: number; readonly call: number }[];
 }
 
-/** The items; or a contradiction in any order of the elements; or why the rules of queues do not apply. */
+/** Returns the items, a conflict that holds for any element order, or the reason why the queue rules do not apply. */
 export function queueItems(
   calls: readonly Call[],
 ): Items | { readonly conflict: Conflict } | { readonly unfit: string } {
@@ -62,7 +65,7 @@ class Reader {
       if (end?.type === 'fail') continue;
       if (isPut(call)) {
         const name = idOf(invoke.value);
-        if (this.#elements.has(name)) return 'an element is put in twice';
+        if (this.#elements.has(name)) return 'an element is inserted twice';
         this.#elements.set(name, {
           put: row,
           take: -1,
@@ -77,7 +80,7 @@ class Reader {
     return undefined;
   }
 
-  /** Checks that every element taken out was put in, by a put called before, and that it is taken out only once. */
+  /** Checks that every dequeued element was enqueued early enough and is dequeued only once. */
   takeOut(): Conflict | undefined {
     for (const [row, each] of this.#calls.entries()) {
       const { end, call, ret } = each;
@@ -91,7 +94,10 @@ class Reader {
     return undefined;
   }
 
-  /** Finds for each dequeue that found nothing when the queue can first have been empty, whatever lost ones took. */
+  /**
+   * Finds, for each empty dequeue, the earliest instant at which the queue could have been empty under any outcome of
+   * the indeterminate dequeues.
+   */
   findEmpty(): Conflict | undefined {
     if (this.#looks.length === 0) return undefined;
     const next = this.#emptyMoments();
@@ -121,14 +127,14 @@ class Reader {
     };
   }
 
-  /** By rank: the first rank, from there on, after which the queue can be empty until the next event. */
+  /** Returns, for each rank, the first rank at or after it following which the queue can be empty. */
   #emptyMoments(): Int32Array {
     const ranks = this.#calls.reduce(
       (n, { call, ret }) => Math.max(n, call + 1, ret === NEVER ? 0 : ret + 1),
       0,
     );
-    // The change at each rank of the number of elements inside: those that were taken out later, and those
-    // that nobody is known to have taken.
+    // Compute the change in the element count at each rank, separately for elements that are dequeued later and for
+    // those with no known dequeue.
     const inside = new Int32Array(ranks);
     const left = new Int32Array(ranks);
     const add = (to: Int32Array, rank: number, by: number): void => {
@@ -154,7 +160,7 @@ class Reader {
     return next;
   }
 
-  /** The puts and takes of elements that together leave no moment between two ranks at which all were out. */
+  /** Returns the enqueues and dequeues of elements that together keep the queue non-empty between two ranks. */
   #held(from: number, to: number): number[] {
     const held: number[] = [];
     const inside = [...this.#elements.values()]
@@ -164,7 +170,8 @@ class Reader {
       let best: Item | undefined;
       for (; i < inside.length && (inside[i] as Item).putRet <= at; i++)
         if ((inside[i] as Item).takeCall > (best?.takeCall ?? at)) best = inside[i];
-      // Elements that lost dequeues may have taken prove it only all together.
+      // If indeterminate dequeues may have removed some elements, only the full set proves that the queue was
+      // non-empty.
       if (best === undefined || (best.take === -1 && this.#lost.length > 0))
         return inside.flatMap(rowsOfItem);
       held.push(...rowsOfItem(best));
@@ -174,7 +181,7 @@ class Reader {
   }
 }
 
-/** Records the take of an element. The put came first, which also limits its bounds. */
+/** Records the dequeue of an element. The enqueue must have come first, which tightens the bounds of both. */
 function takenBy(item: Item, row: number, call: number, ret: number): void {
   item.take = row;
   item.takeCall = Math.max(call, item.putCall);
@@ -187,8 +194,8 @@ function rowsOfItem({ put, take }: Item): number[] {
 }
 
 /**
- * Assigns elements that must be gone to dequeues of unknown outcome. `deadline`: the moment by which an element must
- * be gone; `Infinity`: it need not be. Returns the first element for which no dequeue is left.
+ * Assigns elements that must have been removed to indeterminate dequeues. `deadline` gives the time by which an element
+ * must be gone, or `Infinity`. Returns the first element for which no dequeue remains.
  */
 export function handToLost(
   { elements, lost }: Items,
@@ -207,7 +214,9 @@ export function handToLost(
   return undefined;
 }
 
-/** For an element: the first moment after its put returned at which the queue was seen empty. */
+/**
+ * Returns a function that gives the first time after an element's enqueue at which the queue was observed to be empty.
+ */
 export function emptyAfter(empties: readonly Item[]): (item: Item) => number {
   const moments = empties.map(({ putCall }) => putCall).toSorted((x, y) => x - y);
   return ({ putRet }) =>

@@ -1,8 +1,8 @@
 /**
- * Judges queues in O(n log n) if each element is put in once: queues without an order, and first in first out
- * (`fifo.ts`). `queue-items.ts` collects what is known about each element.
+ * Checks unordered and FIFO (`fifo.ts`) queues in O(n log n), provided that each element is enqueued once.
+ * `queue-items.ts` collects the facts about each element.
  *
- * Without an order, elements do not depend on each other: each is inside only as long as it must be.
+ * In an unordered queue the elements are independent, so each one is kept in the queue for as short a time as possible.
  */
 import type { Value } from '../../base/operation.ts';
 import type { Call } from '../calls.ts';
@@ -12,8 +12,8 @@ import { judgeFifo } from './fifo.ts';
 import { type Items, emptyAfter, handToLost, queueItems } from './queue-items.ts';
 
 /**
- * Judges a queue or a stack that begins empty, with a linearization. `bag`: a queue without an order. For stacks it only
- * finds contradictions that hold in any order of the elements; if there is none, the search has to judge.
+ * Checks an initially empty queue or stack and builds a linearization. `bag` is an unordered queue. For stacks, this
+ * only finds conflicts that hold for any element order, and otherwise defers to the search.
  */
 export function judgeQueue(
   calls: readonly Call[],
@@ -21,19 +21,19 @@ export function judgeQueue(
   kind: 'queue' | 'bag' | 'stack',
 ): Answer {
   const object = kind === 'stack' ? 'a stack' : 'a queue';
-  if (!isEmptyList(initial)) return notApplicable(`${object} that does not begin empty`);
+  if (!isEmptyList(initial)) return notApplicable(`${object} that is not initially empty`);
   const items = queueItems(calls);
   if ('unfit' in items) return notApplicable(items.unfit);
   if ('conflict' in items) return { type: 'invalid', conflict: items.conflict };
-  if (kind === 'stack') return notApplicable('the last in is the first out');
+  if (kind === 'stack') return notApplicable('LIFO order requires a search');
   return kind === 'queue' ? judgeFifo(items) : judgeBag(items);
 }
 
-/** Puts each element in as late as possible and takes it out as early as possible. */
+/** Linearizes each enqueue as late as possible and each dequeue as early as possible. */
 function judgeBag(items: Items): Answer {
   const { elements, empties } = items;
   const stuck = handToLost(items, emptyAfter(empties));
-  if (stuck !== undefined) return notApplicable('the elements admit no simple order');
+  if (stuck !== undefined) return notApplicable('the queue rule found no order for the elements');
   const points = elements.flatMap((item) => {
     const { put, putRet, take, takeCall } = item;
     if (take === -1) return [{ row: put, at: putRet }];

@@ -1,4 +1,4 @@
-/** Queues, sets, mutexes and texts as a person meets them: verdict, who judged, why. */
+/** Tests the verdict, the algorithm and the explanation for queues, sets, mutexes and strings. */
 import { expect, test } from 'vitest';
 import { checkHistory } from '../check.ts';
 import { historyOf } from '../history.case.ts';
@@ -27,14 +27,14 @@ test.each([
     '0 invoke append "a"\n0 ok append "a"\n1 invoke get\n1 ok get "a"',
     'frontier 1 key, widest 1',
   ],
-])('%s: %j is judged by %s', (model, text, checker) => {
+])('%s: %j is checked by %s', (model, text, checker) => {
   const verdict = checkHistory(historyOf(text.trim(), { model }), { checkers: ['linearizable'] });
   expect(verdict.checker).toBe(checker);
   expect(verdict.valid === false).toBe(false);
 });
 
 test.each([
-  ['queue', `${QUEUE}2 invoke dequeue\n2 ok dequeue 2`, 'was never taken out'],
+  ['queue', `${QUEUE}2 invoke dequeue\n2 ok dequeue 2`, 'was never dequeued'],
   [
     'queue',
     `${QUEUE}2 invoke dequeue\n2 ok dequeue 2\n2 invoke dequeue\n2 ok dequeue 1`,
@@ -43,40 +43,36 @@ test.each([
   [
     'queue',
     `${QUEUE}3 invoke enqueue 3\n3 ok enqueue 3\n4 invoke dequeue\n2 invoke dequeue\n2 ok dequeue 3`,
-    'too few dequeues of unknown outcome had begun',
+    'too few indeterminate dequeues had begun',
   ],
-  [
-    'queue',
-    `${QUEUE}2 invoke dequeue\n2 ok dequeue`,
-    'found the queue empty, but 1 had been put in',
-  ],
+  ['queue', `${QUEUE}2 invoke dequeue\n2 ok dequeue`, 'found the queue empty, but 1 was inserted'],
   [
     'unordered-queue',
     `${QUEUE}3 invoke dequeue\n2 invoke dequeue\n2 ok dequeue`,
-    'one of the elements 1 and 2 was inside',
+    'one of the elements 1 and 2 was present',
   ],
-  ['unordered-queue', `${QUEUE}2 invoke dequeue\n2 ok dequeue 3`, 'nobody ever wrote'],
+  ['unordered-queue', `${QUEUE}2 invoke dequeue\n2 ok dequeue 3`, 'was never written'],
   [
     'unordered-queue',
     `${QUEUE}2 invoke dequeue\n2 ok dequeue 2\n3 invoke dequeue\n3 ok dequeue 2`,
-    'both took out 2, which was put in only once',
+    'both removed 2, which was inserted only once',
   ],
   [
     'queue',
     '2 invoke dequeue\n2 ok dequeue 1\n0 invoke enqueue 1\n0 ok enqueue 1',
-    'began only at',
+    'did not begin until',
   ],
   [
     'set',
     '0 invoke add 1\n1 invoke add 2\n2 invoke read\n2 ok read [1]\n2 invoke read\n2 ok read [2]',
-    'shows 1 and not 2',
+    'observed 1 but not 2',
   ],
-  ['set', '0 invoke add 1\n0 ok add 1\n1 invoke read\n1 ok read []', 'can only have come later'],
-  ['set', '1 invoke read\n1 ok read [7]', 'nobody ever wrote'],
+  ['set', '0 invoke add 1\n0 ok add 1\n1 invoke read\n1 ok read []', 'must therefore come later'],
+  ['set', '1 invoke read\n1 ok read [7]', 'was never written'],
   [
     'mutex',
     '0 invoke acquire\n0 ok acquire\n1 invoke acquire\n1 ok acquire',
-    'can be put in an order',
+    'but there is no order in which',
   ],
 ])('%s: %j is invalid: %s', (model, text, why) => {
   const verdict = checkHistory(historyOf(text.trim(), { model }), { checkers: ['linearizable'] });
@@ -95,7 +91,7 @@ test.each([
   expect(verdict.valid).toBe(valid);
 });
 
-test('a long failing history of few values is explained by a stretch, whatever came before', () => {
+test('explains a long invalid history with few values by a window that fails from any initial value', () => {
   const lines = [];
   for (let i = 0; i < 2000; i++) {
     const [p, v] = [i % 4, i % 3];
@@ -114,7 +110,7 @@ test('a long failing history of few values is explained by a stretch, whatever c
   expect(anomaly?.detail).toMatchObject({ algorithm: 'frontier', confirmed: true, states: [1] });
 });
 
-test('only the verdict: the same, without linearization, planted violations and shrinking', () => {
+test('gives the same verdict without a linearization, self-check or shrinking when verdictOnly is set', () => {
   const good = historyOf('0 invoke write 1\n0 ok write 1\n0 invoke read\n0 ok read 1', {
     initial: 0,
   });

@@ -1,11 +1,11 @@
-/** Each kind of conflict, from a history that has it to the sentence. */
+/** Tests the explanation of each kind of conflict, starting from a history that contains it. */
 import { describe, expect, test } from 'vitest';
 import { checkHistory } from '../check.ts';
 import { historyOf } from '../history.case.ts';
 import { naming, show, subject, told } from './sentences.ts';
 import { culpritOf, rowsOf } from './conflict.ts';
 
-/** Kind and reason of the first anomaly. */
+/** Returns the conflict kind and the explanation of the first anomaly. */
 function reason(text: string, initial: number | null = null): [unknown, string] {
   const verdict = checkHistory(historyOf(text, { initial }), { verify: true });
   if (verdict.valid !== false) throw new Error(String(verdict.valid));
@@ -15,30 +15,30 @@ function reason(text: string, initial: number | null = null): [unknown, string] 
 }
 
 describe('registers', () => {
-  test('a value from nowhere', () => {
+  test('explains a value that was never written', () => {
     expect(reason('0 invoke read\n0 ok read 7')).toEqual([
       'phantom',
-      'read by process 0 returned 7, but nobody ever wrote that to this key.',
+      'read by process 0 returned 7, but that value was never written to this key.',
     ]);
     expect(reason('1 invoke cas [3,4]\n1 ok cas [3,4]')).toEqual([
       'phantom',
-      'cas 3 → 4 by process 1 replaced the value 3, but nobody ever wrote that to this key.',
+      'cas 3 → 4 by process 1 replaced the value 3, but that value was never written to this key.',
     ]);
   });
 
-  test('a value whose write failed', () => {
+  test('explains a value whose write failed', () => {
     const text =
       '1 invoke cas [1,7]\n1 fail cas [1,7]\n0 invoke cas [2,3]\n0 fail cas [2,3] observed=7';
     expect(reason(text)).toEqual([
       'phantom',
-      'cas 2 → 3 by process 0 found 7 instead, but cas 1 → 7 by process 1 failed: its client was told that it did not happen.',
+      'cas 2 → 3 by process 0 found 7 instead, but cas 1 → 7 by process 1 failed, so it must not have taken effect.',
     ]);
     expect(reason('1 invoke write 7\n1 fail write 7\n0 invoke read\n0 ok read 7')[1]).toMatch(
       /but write 7 by process 1 failed/,
     );
   });
 
-  test('a lost update', () => {
+  test('explains a lost update', () => {
     const text = `
       0 invoke cas [null,1]
       1 invoke getset 2
@@ -46,27 +46,27 @@ describe('registers', () => {
       1 ok getset 2 result=null`;
     expect(reason(text)).toEqual([
       'consumed-twice',
-      'cas nil → 1 by process 0 and getset 2 by process 1 both replaced the value nil, which was there only once: one of the two updates was lost.',
+      'cas nil → 1 by process 0 and getset 2 by process 1 both replaced the value nil, which the key held only once: one of the two updates was lost.',
     ]);
   });
 
-  test('a circle', () => {
+  test('explains a cycle of replacements', () => {
     const text = '0 invoke cas [2,1]\n1 invoke cas [1,2]\n0 ok cas [2,1]\n1 ok cas [1,2]';
     expect(reason(text)).toEqual([
       'cycle',
-      'cas 1 → 2 by process 1 and cas 2 → 1 by process 0 each replaced the value that the one before made, in a circle: none of them can have been the first.',
+      'cas 1 → 2 by process 1 and cas 2 → 1 by process 0 form a cycle: each replaced the value written by the previous one, so none of them can be first.',
     ]);
   });
 
-  test('a value before it was written', () => {
+  test('explains a value read before it was written', () => {
     const text = '0 invoke read\n0 ok read 1\n1 invoke write 1\n1 ok write 1';
     expect(reason(text)).toEqual([
       'inverted',
-      'read by process 0 returned 1. But write 1 by process 1, the only one to make that value, began only at 0.002 ms, after the read had ended at 0.001 ms.',
+      'read by process 0 returned 1. However, write 1 by process 1, the only operation that produces that value, did not begin until 0.002 ms, after the read had completed at 0.001 ms.',
     ]);
   });
 
-  test('a value before the one that leads to it', () => {
+  test('explains a value observed before its predecessor was written', () => {
     const text = `
       0 invoke cas [1,2]
       1 invoke read
@@ -76,16 +76,16 @@ describe('registers', () => {
       0 ok cas [1,2]`;
     expect(reason(text)).toEqual([
       'inverted',
-      'read by process 1 returned 2. The values put write 1 by process 2 (through cas 1 → 2) before it, but that began only at 0.003 ms, after the read had ended at 0.002 ms.',
+      'read by process 1 returned 2. The values imply that write 1 by process 2 (via cas 1 → 2) came first, but that operation did not begin until 0.003 ms, after the read had completed at 0.002 ms.',
     ]);
     expect(
       reason('0 invoke cas [null,1]\n0 ok cas [null,1]\n1 invoke read\n1 ok read null')[1],
     ).toBe(
-      'read by process 1 returned nil. But cas nil → 1 by process 0, which replaced that value, had ended 0.001 ms before it began.',
+      'read by process 1 returned nil. However, cas nil → 1 by process 0, which replaced that value, completed 0.001 ms before it began.',
     );
   });
 
-  test('an older value after a newer one was seen', () => {
+  test('explains an older value read after a newer one', () => {
     const text = `
       0 invoke write 1
       0 ok write 1
@@ -97,11 +97,11 @@ describe('registers', () => {
       1 ok write 2`;
     expect(reason(text)).toEqual([
       'interleaved',
-      'read by process 3 returned 1. But read by process 2, which returned 2, had ended 0.001 ms before it began, and write 1 by process 0 had ended before that read began: from then on the earlier value can no longer be seen.',
+      'read by process 3 returned 1. However, read by process 2, which returned 2, completed 0.001 ms before it began, and write 1 by process 0 completed before that read began, so the older value should no longer have been visible.',
     ]);
   });
 
-  test('two values that both would have to be over first', () => {
+  test('explains two values that must each precede the other', () => {
     const text = `
       0 invoke write 1
       1 invoke write 2
@@ -117,10 +117,10 @@ describe('registers', () => {
       1 ok write 2`;
     const [kind, why] = reason(text);
     expect(kind).toBe('interleaved');
-    expect(why).toMatch(/from then on the earlier value|each of the two values/);
+    expect(why).toMatch(/the older value should no longer|each of the two values/);
   });
 
-  test('what the search says', () => {
+  test('explains an exhausted search', () => {
     const text = `
       0 invoke write 1
       0 ok write 1
@@ -130,29 +130,29 @@ describe('registers', () => {
       1 ok read 2`;
     expect(reason(text)).toEqual([
       'exhausted',
-      'All events before the end of read by process 1 can be put in an order, but none in which it returned 2.',
+      'The history is linearizable until read by process 1 completes, but there is no order in which it returned 2.',
     ]);
   });
 });
 
 describe('counters', () => {
-  test('a value that no number of adds makes', () => {
+  test('explains a value that no number of adds produces', () => {
     const text = '0 invoke add 5\n0 ok add 5 result=5\n1 invoke read\n1 ok read 7';
     expect(reason(text)).toEqual([
       'no-place',
-      'read by process 1 returned 7, which no number of the operations on this key makes.',
+      'read by process 1 returned 7, which no combination of the operations on this key can produce.',
     ]);
   });
 
-  test('more adds seen than called', () => {
+  test('explains a read of more adds than were invoked', () => {
     const text = '0 invoke add 1\n1 invoke read\n1 ok read 1\n1 invoke read\n1 ok read 2';
     expect(reason(text)).toEqual([
       'too-few',
-      'read by process 1 returned 2, which takes 2 updates; but when it ended only 1 that can stand there had ever been called.',
+      'read by process 1 returned 2, which requires 2 updates, but only 1 that could precede it had been invoked when it completed.',
     ]);
   });
 
-  test('a sum that goes back', () => {
+  test('explains a sum that decreases', () => {
     const text = `
       0 invoke add 1
       0 ok add 1 result=1
@@ -160,13 +160,13 @@ describe('counters', () => {
       1 ok read null`;
     expect(reason(text)).toEqual([
       'inverted',
-      'read by process 1 returned nil. But add 1 by process 0, which was answered with 1 and can only have come later, had ended 0.001 ms before it began.',
+      'read by process 1 returned nil. However, add 1 by process 0, which returned 1 and must therefore come later, completed 0.001 ms before it began.',
     ]);
   });
 });
 
 describe('lists', () => {
-  test('two reads that contradict each other', () => {
+  test('explains two reads that contradict each other', () => {
     const text = `
       0 invoke append "a"
       1 invoke append "b"
@@ -176,11 +176,11 @@ describe('lists', () => {
       3 ok read ["b","a"]`;
     expect(reason(text)).toEqual([
       'forked',
-      'read by process 3 returned ["b" "a"], and read by process 2 returned ["a"]: at place 1 the first shows "b", the second "a", and lists only grow, so the two cannot both have been there at any two times.',
+      'read by process 3 returned ["b" "a"], and read by process 2 returned ["a"]: at position 1 the first has "b" and the second has "a". The list is append-only, so one read must be a prefix of the other.',
     ]);
   });
 
-  test('an answer that a read contradicts', () => {
+  test('explains an append result that a read contradicts', () => {
     const text = `
       0 invoke append "a"
       0 ok append "a" result=2
@@ -190,13 +190,13 @@ describe('lists', () => {
       2 ok read ["a","b"]`;
     expect(reason(text)).toEqual([
       'wrong-answer',
-      'append "a" by process 0 was told that its element stands at place 2, but read by process 2 shows "b" there.',
+      'append "a" by process 0 returned position 2 for its element, but read by process 2 observed "b" at that position.',
     ]);
     const beyond = '0 invoke append "a"\n0 ok append "a" result=2\n2 invoke read\n2 ok read ["a"]';
-    expect(reason(beyond)[1]).toMatch(/shows a list of 1/);
+    expect(reason(beyond)[1]).toMatch(/observed a list of length 1/);
   });
 
-  test('an element from nowhere, and something that is no list', () => {
+  test('explains an element that was never appended and a result that is not a list', () => {
     expect(reason('0 invoke append "a"\n0 ok append "a"\n1 invoke read\n1 ok read ["x"]')[0]).toBe(
       'phantom',
     );
@@ -212,7 +212,7 @@ describe('lists', () => {
     expect(reason(`3 invoke append "b"\n${short}`)[0]).toBe('phantom');
   });
 
-  test('an unseen append that ended before the last read began, and one place twice', () => {
+  test('explains a completed append that a later read misses, and a duplicate position', () => {
     const unseen = `
       0 invoke append "a"
       0 ok append "a"
@@ -228,7 +228,7 @@ describe('lists', () => {
   });
 });
 
-test('operations and values in few words', () => {
+test('formats operations and values concisely', () => {
   const base = { index: 0, process: 1, type: 'invoke' as const, key: 1, time: 0 };
   const call = (f: string, value: number | readonly number[] | null, node?: string) => ({
     invoke: { ...base, f, value, ...(node !== undefined && { node }) },
@@ -247,7 +247,7 @@ test('operations and values in few words', () => {
   );
 });
 
-test('rows of a conflict, and where to look first', () => {
+test('lists the rows of a conflict and identifies the culprit', () => {
   const ends = { early: 1, late: 2 };
   const conflict = {
     kind: 'interleaved',

@@ -1,7 +1,7 @@
 /**
- * Shrinks a history that is not linearizable to a few operations that still show it, for any model. First everything
- * after the conflict is left out, then parts of the object (`parts.ts`), then operations are weakened one by one.
- * Each step turns a linearizable history into a linearizable one.
+ * Shrinks a non-linearizable history of any model to a few operations that still exhibit the violation. It drops
+ * everything after the conflict, then drops parts of the object (`parts.ts`), and then weakens operations one by one.
+ * Each step preserves linearizability, so a violation that remains is real.
  */
 import { type Call, asUnknown, isPut, isUnknown, opOf, outcomeOf } from '../calls.ts';
 import type { Model } from '../checker.ts';
@@ -14,23 +14,26 @@ import { type Level, type Weakening, inRowsOf } from './weaken.ts';
 export interface ByModel {
   readonly kind: ObjectKind | undefined;
   readonly model: Model<unknown>;
-  /** Parts that were in the object from the start; they are always kept. */
+  /** The parts that the object contained initially. They are always kept. */
   readonly always: readonly string[];
-  /** Must be sound if it says invalid. */
+  /** Checks a candidate history. An invalid result must be sound. */
   judge(calls: readonly Call[]): Answer;
-  /** At most this many histories are judged. */
+  /** The maximum number of candidate histories to check. */
   readonly trials: number;
 }
 
-/** Shrinks a history. `culprits`: rows that the conflict names. Undefined: even the whole is not judged invalid. */
+/**
+ * Shrinks a history, where `culprits` are the rows in the conflict. Returns undefined if even the full history is not
+ * found invalid.
+ */
 export function shrinkByModel(
   calls: readonly Call[],
   culprits: readonly number[],
   by: ByModel,
 ): Small | undefined {
   const shrinker = new Shrinker(calls, by);
-  // Parts come first: an operation that is still open at the end of the culprits names its parts only by
-  // its later answer.
+  // Project onto parts first, because an operation that is still open when the culprits return reveals its parts only
+  // through its later result.
   shrinker.keepParts(culprits);
   shrinker.forgetFuture(culprits);
   shrinker.forgetParts();
@@ -50,14 +53,16 @@ class Shrinker {
     this.#trials = by.trials;
   }
 
-  /** Leaves out what was called after the last culprit had ended; what was open then stays open. */
+  /**
+   * Drops the operations invoked after the last culprit returned. Operations open at that point become indeterminate.
+   */
   forgetFuture(culprits: readonly number[]): void {
     const ended = this.#calls.filter((_, i) => culprits.includes(this.#rows[i] as number));
     const end = Math.max(...ended.map(({ ret }) => ret));
     this.#accept((call) => (call.call > end ? undefined : call.ret > end ? asUnknown(call) : call));
   }
 
-  /** Keeps only the parts that the culprits name, if that is enough. */
+  /** Keeps only the parts that the culprits touch, if the violation survives. */
   keepParts(culprits: readonly number[]): void {
     const parts = this.#named();
     const wanted = this.#calls.filter((_, i) => culprits.includes(this.#rows[i] as number));
@@ -65,7 +70,7 @@ class Shrinker {
     if (few.size < parts.size) this.#keep(few);
   }
 
-  /** Leaves out halves, quarters and so on of the parts. */
+  /** Drops the parts in chunks of halving size. */
   forgetParts(): void {
     const { always } = this.#by;
     let parts = [...this.#named()];
@@ -94,7 +99,7 @@ class Shrinker {
     return small && inRowsOf(this.#rows, small);
   }
 
-  /** Changes each call or leaves it out, if the history still has no order. */
+  /** Changes or drops each call, and keeps the result if it is still not linearizable. */
   #accept(change: (call: Call) => Call | undefined): boolean {
     this.#trials--;
     const rows: number[] = [];
@@ -112,7 +117,10 @@ class Shrinker {
   }
 }
 
-/** The rules of weakening: what changes nothing may be left out, what changes something may be made optional. */
+/**
+ * Returns the weakening rules for a model. Operations without an effect may be dropped, and the others may be made
+ * optional.
+ */
 export function weakeningOf({
   kind,
   model,
@@ -129,8 +137,8 @@ export function weakeningOf({
 }
 
 /**
- * For a queue that began empty: leaves out elements that may have been put in and that nobody is known to have taken.
- * If every other element is taken by a known dequeue, it also leaves out dequeues that may have taken something.
+ * Prunes an initially empty queue by dropping optional enqueues that no known dequeue returns. If every other element
+ * is returned by a known dequeue, it also drops the optional dequeues.
  */
 function pruneQueue(calls: readonly Call[], levels: Level[]): void {
   const rows = calls.flatMap((_, row) => (levels[row] === 'out' ? [] : [row]));

@@ -1,4 +1,7 @@
-/** Shrinks a history that is not linearizable to a few operations that still show it, by weakening (`weaken.ts`). */
+/**
+ * Shrinks a non-linearizable history to a few operations that still exhibit the violation, by weakening it
+ * (`weaken.ts`).
+ */
 import type { Call } from '../calls.ts';
 import type { Answer, Conflict } from './conflict.ts';
 import {
@@ -11,15 +14,15 @@ import {
   weakened,
 } from './weaken.ts';
 
-/** The operations that are left, in the form in which they are judged. */
+/** The operations that remain after shrinking, in the weakened form in which they are checked. */
 export interface Small extends Weakened {
-  /** The conflict, with rows of `calls`. */
+  /** The conflict, in terms of rows of `calls`. */
   readonly conflict: Conflict;
 }
 
 /**
- * Shrinks a history. `first`: rows that may be enough by themselves, tried first. `judge` must be sound if it says
- * invalid, and is asked at most `trials` times. Undefined: even the whole is not judged invalid.
+ * Shrinks a history, trying the rows in `first` on their own before anything else. `check` is called at most `trials`
+ * times, and its invalid results must be sound. Returns undefined if even the full history is not found invalid.
  */
 export function shrink(
   calls: readonly Call[],
@@ -38,7 +41,7 @@ export function shrink(
 class Shrinker {
   readonly #judge: (calls: readonly Call[]) => Answer;
   readonly #weakening: Weakening;
-  /** The operations that are still kept, their rows, and the level of each. */
+  /** The operations that are still kept, with their rows and weakening levels. */
   #calls: readonly Call[];
   #rows: readonly number[];
   #levels: Level[] = [];
@@ -57,7 +60,10 @@ class Shrinker {
     this.#weakening = weakening;
   }
 
-  /** Keeps only `first` strong if that is enough, best without the replacements that lead there; else everything. */
+  /**
+   * Keeps only `first` at full strength if the violation survives, preferably without the replacements that lead up to
+   * it. Otherwise keeps everything.
+   */
   begin(first: readonly number[]): boolean {
     const few = this.#calls.map((call) => this.#weakening.weakest(call));
     const blind = few.map((level, row): Level => {
@@ -73,7 +79,7 @@ class Shrinker {
     return this.#accept(this.#calls.map(() => 'strong'));
   }
 
-  /** Weakens halves, quarters and so on down to single strong operations. */
+  /** Weakens the strong operations in chunks of halving size. */
   weakenWriters(): void {
     const strong = (): number[] =>
       this.#levels.flatMap((level, row) => (level === 'strong' ? [row] : []));
@@ -88,7 +94,7 @@ class Shrinker {
     }
   }
 
-  /** Makes optional replacements blind, which makes the chains that lead up to them unnecessary. */
+  /** Turns optional replacements into blind writes, which makes the chains that lead up to them unnecessary. */
   blindReplacements(): void {
     for (let row = this.#levels.length - 1; row >= 0 && this.#trials > 0; row--) {
       if (this.#levels[row] !== 'optional' || replaced(this.#calls[row] as Call) === undefined)
@@ -99,7 +105,7 @@ class Shrinker {
     }
   }
 
-  /** What is left, with rows of the whole history. */
+  /** Returns the remaining operations with their rows in the full history. */
   result(): Small | undefined {
     const small = weakened(this.#calls, this.#levels);
     const answer = this.#judge(small.calls);
@@ -107,7 +113,7 @@ class Shrinker {
     return inRowsOf(this.#rows, { ...small, conflict: answer.conflict });
   }
 
-  /** Removes the operations that are out, so that they cost no more time. */
+  /** Removes the dropped operations so that they no longer slow down the checks. */
   #leaveOut(): void {
     const kept = this.#levels.flatMap((level, i) => (level === 'out' ? [] : [i]));
     this.#calls = kept.map((i) => this.#calls[i] as Call);

@@ -1,8 +1,8 @@
 /**
- * Splits objects that consist of several. A set that is only asked about single elements is a register for each
- * element. Registers that no operation touches together are separate objects. Registers that every operation touches
- * all together are one register. Linearizability is local (Herlihy and Wing, 1990): the whole has an order if and
- * only if each part has one, and the orders of the parts can be merged.
+ * Splits composite objects into independent parts. A set that is only queried for single elements becomes one register
+ * per element. Registers that are never accessed together are separate objects, and registers that are always accessed
+ * together become one register. Linearizability is local (Herlihy and Wing, 1990), so the whole is linearizable if and
+ * only if each part is, and the linearizations of the parts can be merged.
  */
 import type { Value } from '../../base/operation.ts';
 import { type Call, isUnknown } from '../calls.ts';
@@ -10,7 +10,7 @@ import type { ObjectKind } from '../models/models.ts';
 import { isRead, microsOf } from '../models/multi-register.ts';
 import { elementsOf } from '../models/set.ts';
 
-/** A part: an object by itself, with its operations and their rows among all. */
+/** An independent part of an object, with its operations and their rows in the full history. */
 export interface ObjectPart {
   readonly kind: ObjectKind;
   readonly initial: Value;
@@ -18,20 +18,20 @@ export interface ObjectPart {
   readonly rows: readonly number[];
 }
 
-/** The parts, if they are simpler than the whole. */
+/** Returns the parts of an object if they are simpler to check than the whole. */
 export function partsOfObject(
   kind: ObjectKind,
   calls: readonly Call[],
   initial: Value,
 ): readonly ObjectPart[] | undefined {
-  // None of the parts can express a failure that tells what it saw.
+  // The parts cannot represent a failure that reports the value it observed.
   if (calls.some(({ end }) => end?.observed !== undefined)) return undefined;
   if (kind === 'set') return elements(calls, initial);
   if (kind === 'multi-register' && initial === null) return registers(calls);
   return undefined;
 }
 
-/** A set as one register for each element: 1 if it is in the set, 0 if not. */
+/** Splits a set into one register per element, which holds 1 if the element is present and 0 otherwise. */
 function elements(calls: readonly Call[], initial: Value): readonly ObjectPart[] | undefined {
   const known = elementsOf(initial);
   if (known === undefined || calls.some(({ invoke }) => invoke.f === 'read')) return undefined;
@@ -53,7 +53,10 @@ function asFlag(call: Call): Call {
   return asked(call, 'read', null, end?.result === 1 || end?.result === 'true' ? 1 : 0);
 }
 
-/** Groups registers that are used together into parts. A part whose operations all touch all of it is one register. */
+/**
+ * Groups registers that are accessed together. A group whose operations always access all of its registers becomes a
+ * single register.
+ */
 function registers(calls: readonly Call[]): readonly ObjectPart[] | undefined {
   const leader = new Map<string, string>();
   const leaderOf = (name: string): string => {
@@ -80,7 +83,10 @@ function registers(calls: readonly Call[]): readonly ObjectPart[] | undefined {
   return parts.length > 1 || parts[0]?.kind === 'register' ? parts : undefined;
 }
 
-/** The operations as those of one register that holds all values; undefined: some touch only a part of them. */
+/**
+ * Rewrites the operations for a single register that holds all the values. Returns undefined if any operation accesses
+ * only some of them.
+ */
 function wholes(calls: readonly Call[]): Call[] | undefined {
   const all = new Set(calls.flatMap(namesOf));
   const whole: Call[] = [];
@@ -97,7 +103,7 @@ function wholes(calls: readonly Call[]): Call[] | undefined {
     const value = micros
       .map(([, key, v]): Value => [key ?? null, v ?? null])
       .toSorted((x, y) => (JSON.stringify(x) < JSON.stringify(y) ? -1 : 1));
-    // A nil does not tell what was there.
+    // A nil does not reveal the register's value.
     const nil = micros.some(([, , v]) => (v ?? null) === null);
     if (nil && !(reads > 0 && isUnknown(call))) return undefined;
     whole.push(reads > 0 ? asked(call, 'read', null, value) : asked(call, 'write', value, value));
@@ -118,7 +124,7 @@ function namesOf({ invoke }: Call): string[] {
   return microsOf(invoke.value).map((micro) => JSON.stringify(micro[1] ?? null));
 }
 
-/** Merges the orders of the parts: each operation stands as early as its part and real time allow. */
+/** Merges the linearizations of the parts, placing each operation as early as its part and real time allow. */
 export function woven(
   calls: readonly Call[],
   orders: readonly (readonly number[] | Int32Array)[],

@@ -1,13 +1,15 @@
 /**
- * Finds the shortest explanation for two blocks of a register that overlap in a way that no order allows. A block may
- * be a chain of a hundred thousand replacements, but mostly a single operation of it, or two neighbours, contradicts
- * the other block.
+ * Finds the shortest explanation for two register blocks that overlap illegally. A block may be a chain of 100,000
+ * replacements, but usually just one or two adjacent operations in it contradict the other block.
  */
 import { NEVER } from '../calls.ts';
 import { CAS, type Columns, READ } from '../columns.ts';
 import type { Ends, Interleaved } from './conflict.ts';
 
-/** A part of a block: its place in the chain, its call and its return. The initial value has no operation. */
+/**
+ * An element of a block, with its position in the chain, its invocation and its return. The initial value has no
+ * operation.
+ */
 interface Part {
   readonly i: number | undefined;
   readonly place: number;
@@ -15,7 +17,9 @@ interface Part {
   readonly ret: number;
 }
 
-/** The same contradiction between parts of the blocks that are closer together. Rows are those of the key's calls. */
+/**
+ * Returns the same conflict between elements that are closer together in their blocks. Rows refer to the key's calls.
+ */
 export function tightened(columns: Columns, conflict: Interleaved): Interleaved {
   const { row } = columns;
   const at = new Map(Array.from({ length: columns.n }, (_, i) => [row[i] as number, i]));
@@ -27,7 +31,7 @@ export function tightened(columns: Columns, conflict: Interleaved): Interleaved 
     [of.early, of.late].map((end) =>
       parts.find(({ i }) => (i === undefined ? end === undefined : row[i] === end)),
     ) as [Part, Part];
-  // The early part of each block had ended before the late part of the other began.
+  // The early element of each block completed before the late element of the other was invoked.
   let [qEarly, qLate] = ends(conflict.second, q);
   const [pEarly, pLate] = nearest(p, qLate.call, qEarly.ret);
   [qEarly, qLate] = nearest(q, pLate.call, pEarly.ret);
@@ -42,17 +46,20 @@ export function tightened(columns: Columns, conflict: Interleaved): Interleaved 
   };
 }
 
-/** Of the parts that ended before a moment and those that began after another one, the two closest in the chain. */
+/**
+ * Returns the closest pair in the chain such that one completed before `endedBefore` and the other was invoked after
+ * `begunAfter`.
+ */
 function nearest(parts: readonly Part[], overBefore: number, begunAfter: number): [Part, Part] {
   let best: [Part, Part] | undefined;
   let [early, late]: [Part | undefined, Part | undefined] = [undefined, undefined];
   const valueOf = ({ place }: Part): number => Math.floor(place);
   const distance = ([x, y]: readonly [Part, Part]): number => Math.abs(valueOf(x) - valueOf(y));
   for (const part of parts) {
-    // Prefer the writer of a value to its reads, which would need the writer beside them.
+    // Prefer the writer of a value to its reads, because a read needs its writer in the evidence too.
     if (part.ret < overBefore && (early === undefined || valueOf(early) < valueOf(part)))
       early = part;
-    // The initial value was there from the start, so it has no beginning.
+    // The initial value has no invocation, so it cannot be the late element.
     if (part.call > begunAfter && part.i !== undefined) late = part;
     if (early === undefined || late === undefined) continue;
     if (best === undefined || distance([early, late]) < distance(best)) best = [early, late];
@@ -62,7 +69,7 @@ function nearest(parts: readonly Part[], overBefore: number, begunAfter: number)
 
 class Chains {
   readonly #c: Columns;
-  /** Per value: the operation that wrote it, and the one that replaced it; -1: none. */
+  /** For each value, the operation that wrote it and the one that replaced it, or -1. */
   readonly #writer: Int32Array;
   readonly #next: Int32Array;
 
@@ -75,7 +82,7 @@ class Chains {
       if (f[i] !== READ) this.#writer[(f[i] === CAS ? b[i] : a[i]) as number] = i;
     for (let i = 0; i < n; i++) {
       if (f[i] === CAS && columns.ret[i] !== NEVER) this.#next[a[i] as number] = i;
-      // The value was seen, so its writer happened, and so did all replacements that led to it.
+      // The value was observed, so its writer took effect, as did every replacement that led to it.
       if (f[i] === READ || columns.ret[i] !== NEVER) this.#happened(a[i] as number);
     }
   }
@@ -90,7 +97,7 @@ class Chains {
     }
   }
 
-  /** All parts of the block of an operation, in the order of the chain. */
+  /** Returns all elements of the block that contains the operation, in chain order. */
   partsAround(i: number): Part[] {
     const { n, f, a, b, call, ret } = this.#c;
     const place = new Map<number, number>();
@@ -114,7 +121,7 @@ class Chains {
     return parts.toSorted((x, y) => x.place - y.place);
   }
 
-  /** The writers that lead from the value of one part to that of the other, both included. */
+  /** Returns the writers that lead from the value of one element to that of the other, inclusive. */
   between(x: Part, y: Part): number[] {
     const [low, high] = x.place < y.place ? [x, y] : [y, x];
     const writers: number[] = [];

@@ -1,11 +1,14 @@
 /**
- * Verifies a linearization of columns by replaying it with a register and with real time. For histories too large for
- * an object per operation. Shares no code with the algorithms that build linearizations.
+ * Verifies a linearization of columns by replaying it against a register and checking real-time order. It is meant for
+ * histories that are too large for an object per operation, and shares no code with the algorithms that build
+ * linearizations.
  */
 import { NEVER } from '../calls.ts';
 import { CAS, type Columns, READ, WRITE } from '../columns.ts';
 
-/** What is wrong with `order` (values of `row`); undefined: it proves the columns linearizable. */
+/**
+ * Describes what is wrong with `order`, a list of `row` values, or returns undefined if it is a valid linearization.
+ */
 export function verifyColumns(c: Columns, order: ArrayLike<number>): string | undefined {
   const at = placesOf(c.row);
   const placed = new Uint8Array(c.n);
@@ -14,14 +17,15 @@ export function verifyColumns(c: Columns, order: ArrayLike<number>): string | un
   for (let k = 0; k < order.length; k++) {
     const i = at(order[k] as number);
     if (i < 0) return `there is no operation ${order[k]}`;
-    if (placed[i] === 1) return `operation ${order[k]} stands there twice`;
+    if (placed[i] === 1) return `operation ${order[k]} appears twice`;
     placed[i] = 1;
     if ((c.ret[i] as number) < latest)
-      return `operation ${order[k]} ended before something placed before it was called`;
+      return `operation ${order[k]} completed before a preceding operation was invoked`;
     if ((c.call[i] as number) > latest) latest = c.call[i] as number;
     const [f, a] = [c.f[i], c.a[i] as number];
     const possible = f === WRITE || (f === READ || f === CAS ? value === a : value !== a);
-    if (!possible) return `operation ${order[k]} could not have had its answer there`;
+    if (!possible)
+      return `operation ${order[k]} could not have returned its result at that position`;
     if (f === WRITE) value = a;
     else if (f === CAS) value = c.b[i] as number;
   }
@@ -30,10 +34,13 @@ export function verifyColumns(c: Columns, order: ArrayLike<number>): string | un
   return undefined;
 }
 
-/** For each row, where it stood last. Reused for every key, so an entry counts only if it fits the current one. */
+/**
+ * The last known index of each row. The table is reused across keys, so an entry must be validated against the current
+ * key.
+ */
 let table = new Int32Array(0);
 
-/** Returns a function that gives the place of a row; -1: not there. Rows must be ascending. */
+/** Returns a function that maps a row to its index, or to -1 if it is absent. The rows must be ascending. */
 function placesOf(row: Int32Array): (wanted: number) => number {
   const last = row.at(-1) ?? -1;
   if (last >= table.length) table = new Int32Array(Math.max(last + 1, 2 * table.length));

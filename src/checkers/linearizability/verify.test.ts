@@ -21,7 +21,7 @@ const calls =
 const model = registerModel({ initial: null, nullIsZero: false });
 const verify = (...order: number[]) => verifyLinearization(calls, order, model);
 
-test('an order that explains everything is accepted, with or without what may have happened', () => {
+test('accepts a valid order with or without the indeterminate operations', () => {
   expect(verify(0, 2, 4)).toBeUndefined();
   expect(verify(1, 0, 2, 4)).toBeUndefined();
   expect(verify(0, 2, 4, 1)).toBeUndefined();
@@ -30,12 +30,12 @@ test('an order that explains everything is accepted, with or without what may ha
 test.each([
   [[0, 2], 'operation 4 is missing'],
   [[0, 4], 'operation 2 is missing'],
-  [[2, 4], 'read (event 3) could not have had its answer there'],
-  [[0, 0, 2, 4], 'write (event 0) stands there twice'],
-  [[0, 1, 2, 4], 'read (event 3) could not have had its answer there'],
-  [[0, 2, 3, 4], 'write (event 6) failed, and stands there'],
-  [[0, 4, 2], 'read (event 3) ended before something placed before it was called'],
+  [[2, 4], 'read (event 3) could not have returned its result at that position'],
+  [[0, 0, 2, 4], 'write (event 0) appears twice'],
+  [[0, 1, 2, 4], 'read (event 3) could not have returned its result at that position'],
+  [[0, 2, 3, 4], 'write (event 6) failed but appears in the order'],
+  [[0, 4, 2], 'read (event 3) completed before a preceding operation was invoked'],
   [[0, 2, 4, 9], 'there is no operation 9'],
-])('%j is refused', (order, why) => {
+])('rejects %j', (order, why) => {
   expect(verify(...order)).toBe(why);
 });

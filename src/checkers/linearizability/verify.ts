@@ -1,13 +1,15 @@
 /**
- * Verifies a linearization by replaying it with the sequential model and with real time.
+ * Verifies a linearization by replaying it against the sequential model and checking real-time order.
  *
- * Works on the recorded events and shares no code with the algorithms that build linearizations.
+ * It works on the recorded events and shares no code with the algorithms that build linearizations.
  */
 import type { Op, Outcome } from '../../base/operation.ts';
 import type { Model } from '../checker.ts';
 import type { Call } from '../calls.ts';
 
-/** What is wrong with `order` (rows of `calls`); undefined: it proves the calls linearizable. */
+/**
+ * Describes what is wrong with `order`, a list of rows of `calls`, or returns undefined if it is a valid linearization.
+ */
 export function verifyLinearization<S>(
   calls: readonly Call[],
   order: ArrayLike<number>,
@@ -20,17 +22,18 @@ export function verifyLinearization<S>(
     const row = order[at] as number;
     const call = calls[row];
     if (call === undefined) return `there is no operation ${row}`;
-    if (placed[row] === 1) return `${named(call)} stands there twice`;
+    if (placed[row] === 1) return `${named(call)} appears twice`;
     placed[row] = 1;
     const { end } = call;
     if (end?.type === 'fail' && end.observed === undefined)
-      return `${named(call)} failed, and stands there`;
+      return `${named(call)} failed but appears in the order`;
     const returned = end === undefined || end.type === 'info' ? Infinity : call.ret;
     if (returned < latestCall)
-      return `${named(call)} ended before something placed before it was called`;
+      return `${named(call)} completed before a preceding operation was invoked`;
     latestCall = Math.max(latestCall, call.call);
     const after = model.step(state, asked(call), became(call));
-    if (after === undefined) return `${named(call)} could not have had its answer there`;
+    if (after === undefined)
+      return `${named(call)} could not have returned its result at that position`;
     state = after;
   }
   const missing = calls.findIndex(

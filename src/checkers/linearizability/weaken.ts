@@ -1,49 +1,49 @@
 /**
- * Makes histories weaker, by steps that turn a linearizable history into a linearizable one. So if the weaker history
- * is still not linearizable, what was kept is a true reason.
+ * Weakens histories by steps that preserve linearizability. If the weakened history is still not linearizable, the
+ * remaining operations prove a real violation.
  *
- * - a read, or a failure that tells what was there, is left out;
- * - a writer is made optional (open to the end; it may never have happened);
- * - an optional replacement is made blind (a write of its new value);
- * - an optional writer is left out, but *only* if no operation that is kept looks at the value it writes. (Leaving
- *   out one whose value is looked at removes possibilities and proves nothing.)
+ * - A read, or a failure that reports the value it observed, is dropped.
+ * - A writer is made optional, meaning that it stays open forever and may not have taken effect.
+ * - An optional replacement becomes a blind write of its new value.
+ * - An optional writer is dropped, but *only* if no remaining operation observes its value. Dropping an observed
+ *   writer would remove possible orders and prove nothing.
  */
 import type { Value } from '../../base/operation.ts';
 import { within } from '../../base/within.ts';
 import { type Call, asUnknown, isCertain, isUnknown } from '../calls.ts';
 
-/** More than one value, or an unknown one. */
+/** Stands for several possible values, or an unknown one. */
 const ANY = Symbol('any');
 
 export type Level = 'strong' | 'optional' | 'blind' | 'out';
 
-/** The calls of a weaker history, and their rows in the stronger one. */
+/** The calls of a weakened history and their rows in the original. */
 export interface Weakened {
   readonly calls: readonly Call[];
   readonly rows: readonly number[];
 }
 
-/** The same with its rows in a larger history, where `rows` are those of the history that was weakened. */
+/** Translates the rows of a weakened history to those of an enclosing history. `rows` is the mapping. */
 export function inRowsOf<T extends Weakened>(rows: readonly number[], small: T): T {
   return { ...small, rows: small.rows.map((i) => rows[i] as number) };
 }
 
-/** How the operations of an object may be weakened. */
+/** The rules for weakening the operations of an object. */
 export interface Weakening {
-  /** The weakest level that is allowed for an operation by itself. */
+  /** Returns the weakest level that is allowed for an operation in isolation. */
   weakest(call: Call): Level;
-  /** Leaves out operations that cannot matter. */
+  /** Drops the operations that cannot affect the verdict. */
   prune(calls: readonly Call[], levels: Level[]): void;
 }
 
 export const REGISTER_WEAKENING: Weakening = { weakest, prune: dropUnseen };
 
-/** Reads and failures may be left out, writers may be made optional. */
+/** Reads and failures may be dropped, and writers may be made optional. */
 export function weakest({ invoke: { f }, end }: Call): Level {
   return f === 'read' || f === 'not' || end?.type === 'fail' ? 'out' : 'optional';
 }
 
-/** Builds the history in which each operation has its level. */
+/** Builds the history in which each operation is weakened to its level. */
 export function weakened(calls: readonly Call[], levels: readonly Level[]): Weakened {
   const kept: Call[] = [];
   const rows: number[] = [];
@@ -57,7 +57,7 @@ export function weakened(calls: readonly Call[], levels: readonly Level[]): Weak
   return { calls: kept, rows };
 }
 
-/** The same operation as one that may not have happened. If it is known what it replaced by what, that stays. */
+/** Returns the operation as an indeterminate one. A replacement keeps its old and new values if they are known. */
 export function optionalOf(call: Call): Call {
   const { invoke, end } = call;
   const known = replaced(call);
@@ -65,7 +65,7 @@ export function optionalOf(call: Call): Call {
   return asUnknown({ ...call, invoke: { ...invoke, f: 'cas', value: known } });
 }
 
-/** The same operation with unknown outcome; a replacement becomes a write that replaces any value. */
+/** Returns the operation as an indeterminate one, turning a replacement into an unconditional write. */
 export function blind(call: Call): Call {
   const to = replaced(call)?.[1];
   return asUnknown(
@@ -73,7 +73,7 @@ export function blind(call: Call): Call {
   );
 }
 
-/** The values [old, new] of an operation that is known to have replaced one by the other. */
+/** Returns the old and new values of an operation that is known to have replaced one with the other. */
 export function replaced({ invoke, end }: Call): readonly [Value, Value] | undefined {
   const result = end?.type === 'ok' ? end.result : undefined;
   if (invoke.f === 'cas') return invoke.value as unknown as readonly [Value, Value];
@@ -83,7 +83,7 @@ export function replaced({ invoke, end }: Call): readonly [Value, Value] | undef
   return undefined;
 }
 
-/** Leaves out optional writers of values that no kept operation looks at, until there are none. O(operations). */
+/** Repeatedly drops optional writers whose values no remaining operation observes. Runs in linear time. */
 function dropUnseen(calls: readonly Call[], levels: Level[]): void {
   const lookers = new Map<string, number>();
   const makers = new Map<string, number[]>();
@@ -110,7 +110,7 @@ function dropUnseen(calls: readonly Call[], levels: Level[]): void {
     }
 }
 
-/** The value that must be there for the operation to be possible; `ANY`: more than one value, or an unknown one. */
+/** Returns the value that the operation requires, or `ANY` if several values or an unknown one would do. */
 function lookedAt(call: Call, level: Level): Value | typeof ANY | undefined {
   if (level === 'out') return undefined;
   if (level === 'blind' && replaced(call) !== undefined) return undefined;
@@ -132,7 +132,7 @@ function makes(call: Call): Value | typeof ANY {
   return call.invoke.f === 'add' ? ANY : call.invoke.value;
 }
 
-/** Equal for equal values. Absent and 0 count as one value, as on keys with `add`. */
+/** Returns a canonical string for a value. Absent and 0 are treated as equal, as on keys with `add`. */
 function text(value: Value): string {
   return value === null ? '0' : JSON.stringify(value);
 }

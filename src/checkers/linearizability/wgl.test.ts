@@ -11,7 +11,7 @@ import { type Reached, defaultSteps, judgeWgl } from './wgl.ts';
 const model = registerModel({ initial: null, nullIsZero: false });
 const calls = (text: string) => callsByKey(eventsOf(text))[0]?.calls ?? [];
 
-test('it names the first return that nothing can pass', () => {
+test('reports the first return that no order can pass', () => {
   const history = calls(`
     0 invoke write 1
     0 ok write 1
@@ -25,7 +25,7 @@ test('it names the first return that nothing can pass', () => {
   });
 });
 
-test('limits end it, and say where it stood', () => {
+test('stops at its limits and reports its position', () => {
   const history = calls(`
     0 invoke write 1
     1 invoke write 2
@@ -43,13 +43,13 @@ test('limits end it, and say where it stood', () => {
   expect(defaultSteps(1000)).toBe(1_040_000);
 });
 
-test('writes of one value whose outcome is unknown are interchangeable: no explosion', () => {
+test('avoids state explosion by treating indeterminate writes of one value as interchangeable', () => {
   const lost = Array.from({ length: 40 }, (_, p) => `${p} invoke write 7`).join('\n');
   const history = calls(`${lost}\n90 invoke read\n90 ok read 9`);
   expect(judgeWgl(history, model, { steps: 2000 }).type).toBe('invalid');
 });
 
-test('it tells how far it has come', () => {
+test('reports its progress', () => {
   const many = Array.from({ length: 20 }, (_, p) => `${p} invoke write ${p}`).join('\n');
   const told: Reached[] = [];
   const history = calls(`${many}\n90 invoke read\n90 ok read 99`);
@@ -58,7 +58,7 @@ test('it tells how far it has come', () => {
   expect(told[0]).toEqual({ at: 20, width: 21 });
 });
 
-test('longer histories are judged too, with a linearization', () => {
+test('checks longer histories and returns a linearization', () => {
   for (let i = 0; i < 20; i++) {
     const shape = { operationsMin: 300, operationsMax: 400, processesMax: 4, sound: true };
     const history = callsByKey(randomEvents(random(i), registerFamily(4), shape))[0]?.calls ?? [];
@@ -68,7 +68,7 @@ test('longer histories are judged too, with a linearization', () => {
   }
 });
 
-test('sets are equal in text iff they are equal', () => {
+test('encodes two sets identically if and only if they are equal', () => {
   const r = random('done-set');
   const texts = new Map<string, string>();
   const set = new DoneSet(40);

@@ -1,13 +1,14 @@
 /**
- * The classical search for a linearization, for any model.
+ * The WGL search for a linearization, which works for any model.
  *
- * Wing and Gong (1993), with Lowe's (2017) memory of configurations already tried. It walks the events: at a call it
- * tries to let the operation take effect; at the return of an operation that has not taken effect, it goes back. A
- * configuration is (operations done, state). The search is exact, so it may say both valid and invalid. Its cost can
- * explode, so it counts steps and bytes and gives up with `undecided`.
+ * This is the algorithm of Wing and Gong (1993) with Lowe's (2017) memoization of configurations. It scans the events,
+ * tries to linearize each operation at its invocation, and backtracks at the return of an operation that has not been
+ * linearized. A configuration is a pair of the linearized operations and the state. The search is exact, so it can
+ * prove both validity and invalidity. Its cost can be exponential, so it counts steps and bytes and returns `undecided`
+ * at a limit.
  *
- * Operations with unknown outcome may be left out. Those of one kind (same operation, same value) are interchangeable
- * once called, so only the one that was called first is tried.
+ * Indeterminate operations may be omitted. Those with the same function and value are interchangeable once invoked, so
+ * only the earliest one is tried.
  */
 import type { Model } from '../checker.ts';
 import { type Call, NEVER, isCertain, isUnknown, opOf, outcomeOf } from '../calls.ts';
@@ -15,24 +16,27 @@ import type { Limits } from '../verdict.ts';
 import type { Answer } from './conflict.ts';
 import { DoneSet } from './done-set.ts';
 
-/** Default number of steps: real histories need 0.5 to 6 per operation. */
+/** Returns the default step limit. Real histories need 0.5 to 6 steps per operation. */
 export function defaultSteps(operations: number): number {
   return 1_000_000 + 40 * operations;
 }
 
-/** Default working memory, bytes. */
+/** The default memory limit, in bytes. */
 export const DEFAULT_BYTES = 1 << 30;
 
-/** How far a search has come: the return (row) that nothing has passed yet, and the number of operations open there. */
+/**
+ * The position of a search: the row of the first return that it has not passed, and the number of concurrent operations
+ * there.
+ */
 export interface Reached {
   readonly at: number;
   readonly width: number;
 }
 
-/** Steps between two reports of how far a search has come. */
+/** The number of steps between progress reports. */
 const REPORT_EVERY = 1 << 16;
 
-/** Judges one key (or part) by `model`. Throws what the model throws. */
+/** Checks one key or part against `model`. Errors thrown by the model propagate. */
 export function judgeWgl<S>(
   calls: readonly Call[],
   model: Model<S>,
@@ -48,14 +52,16 @@ class Search<S> {
   readonly #model: Model<S>;
   readonly #steps: number;
   readonly #bytes: number;
-  /** Rows of the operations that happened, then of those that may have, each in the order of their calls. */
+  /** The rows of the completed operations followed by those of the indeterminate ones, each in invocation order. */
   readonly #rows: number[];
-  /** Number of operations that happened. */
+  /** The number of completed operations. */
   readonly #certain: number;
-  /** Doubly linked list of events in order; 2i is the call of operation i, 2i + 1 its return. */
+  /**
+   * A doubly linked list of events in time order. Event 2i is the invocation of operation i, and 2i + 1 is its return.
+   */
   readonly #next: Int32Array;
   readonly #prev: Int32Array;
-  /** Per operation with unknown outcome: the previous one of its kind, or -1. */
+  /** For each indeterminate operation, the previous one of the same kind, or -1. */
   readonly #twin: Int32Array;
   readonly #doneCertain: DoneSet;
   readonly #doneUnknown: DoneSet;
@@ -82,14 +88,14 @@ class Search<S> {
     this.#findTwins();
   }
 
-  /** The algorithm as one loop, as in the paper. */
+  /** Runs the algorithm as a single loop, as in the paper. */
   run(wantOrder: boolean, onReached: ((reached: Reached) => void) | undefined): Answer {
     const end = 2 * this.#rows.length;
     const stack: { i: number; state: S }[] = [];
     let state = this.#model.init;
     let owing = this.#certain;
     let steps = 0;
-    /** The latest return at which the search had to go back: no configuration has ever passed it. */
+    /** The latest return at which the search had to backtrack. No configuration has passed it. */
     let blocked = -1;
     let event = this.#next[end] as number;
     while (owing > 0) {
@@ -137,7 +143,7 @@ class Search<S> {
     return twin === -1 || this.#doneUnknown.has(twin - this.#certain);
   }
 
-  /** The state after operation i; undefined: it is not possible, changes nothing, or was tried before. */
+  /** Returns the state after operation `i`, or undefined if the step is illegal, redundant or already memoized. */
   #take(i: number, state: S): S | undefined {
     const call = this.#call(i);
     const after = this.#model.step(state, opOf(call), outcomeOf(call));

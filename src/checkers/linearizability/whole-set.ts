@@ -1,28 +1,28 @@
 /**
- * Sets to which elements are only added and which are read as a whole. Linear in the size of the reads.
+ * Checks grow-only sets that are read as a whole, in time linear in the total size of the reads.
  *
- * Sorted by size, each read must contain the one before. An add stands just before the first read that shows its
- * element; one that completed and that no read shows stands after all reads. Then only real time is left to check: no
- * operation may have returned before one that stands earlier was called.
+ * When the reads are sorted by size, each must contain the previous one. An add is linearized just before the first
+ * read that contains its element, or after all reads if it completed and was never observed. It then only remains to
+ * check real-time order: no operation may return before a preceding one is invoked.
  */
 import type { Value } from '../../base/operation.ts';
 import { type Call, type Id, NEVER, idOf, isCertain, isUnknown } from '../calls.ts';
 import { asList, isEmptyList } from '../models/append-list.ts';
 import { type Answer, type Conflict, notApplicable } from './conflict.ts';
 
-/** Judges a set that begins empty, with a linearization. */
+/** Checks an initially empty set and builds a linearization. */
 export function judgeWholeSet(calls: readonly Call[], initial: Value): Answer {
-  if (!isEmptyList(initial)) return notApplicable('a set that does not begin empty');
+  if (!isEmptyList(initial)) return notApplicable('the set is not initially empty');
   if (calls.some(({ invoke: { f } }) => f !== 'add' && f !== 'read'))
-    return notApplicable('elements are not only added and read as a whole');
+    return notApplicable('the set has operations other than add and read');
   return new WholeSet(calls).judge();
 }
 
 class WholeSet {
   readonly #calls: readonly Call[];
-  /** The reads, smallest first: their rows, and what they saw. */
+  /** The rows and contents of the reads, smallest first. */
   readonly #reads: { readonly row: number; readonly saw: readonly Id[] }[] = [];
-  /** Per element: the index of the first read that shows it. */
+  /** The index of the first read that contains each element. */
   readonly #shown = new Map<Id, number>();
 
   constructor(calls: readonly Call[]) {
@@ -70,7 +70,10 @@ class WholeSet {
     return undefined;
   }
 
-  /** Sorts operations by place, adds just before their read, and at one place by their calls. Then checks real time. */
+  /**
+   * Sorts the operations by position, with each add just before its first read and ties broken by invocation. Then
+   * checks real-time order.
+   */
   #place(adds: ReadonlyMap<Id, number>): Answer {
     const placed = this.#reads.map(({ row }, i) => ({ row, place: 2 * this.#sizeClass(i) + 1 }));
     for (const [name, row] of adds) {
@@ -99,7 +102,7 @@ class WholeSet {
     return { type: 'valid', order: placed.map(({ row }) => row) };
   }
 
-  /** Reads of one size are equal and share a place. */
+  /** Reads of the same size are equal and share a position. */
   #sizeClass(read: number): number {
     return this.#reads[read]?.saw.length ?? 0;
   }

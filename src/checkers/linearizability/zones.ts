@@ -1,30 +1,34 @@
 /**
- * Linearizability of a register each of whose values is written once, in linear time.
+ * Checks in linear time whether a register with unique written values is linearizable.
  *
- * After Gibbons and Korach (1997), extended to chains of read-modify-writes (RMWs) and to writers with unknown
- * outcome. With unique values a write, the reads of its value, the RMW that replaces it, the reads of that value, and
- * so on form one contiguous *block*. Inside a block the order is forced, except among the reads of one value. A
- * history is linearizable if and only if every block agrees with real time inside, and there are no two blocks each
- * of which must stand before the other.
+ * The algorithm follows Gibbons and Korach (1997), extended to chains of read-modify-writes (RMWs) and to indeterminate
+ * writers. With unique values, a write, the reads of its value, the RMW that replaces it, the reads of the new value,
+ * and so on form one contiguous *block*. The order within a block is forced, except among the reads of one value. A
+ * history is linearizable if and only if every block respects real-time order internally and no two blocks must each
+ * precede the other.
  *
- * *Inside*: no later part returned before an earlier part was called. Comparing each part's earliest return with the
- * running maximum of calls tests all pairs.
+ * *Within a block*: no element may return before an earlier element is invoked. Comparing each element's earliest
+ * return with the running maximum of the invocations tests all pairs.
  *
- * *Between*: let F be the earliest return and S the latest call of a block. P must precede Q if and only if F(P) <
- * S(Q). Sort the blocks by min(F, S). This order keeps every such constraint between blocks that do not conflict: if
- * P must precede Q but min(Q) < min(P), then min(Q) < F(P) < S(Q), so min(Q) = F(Q) < S(P), and the two conflict. So
- * one scan in that order, which compares F with the running maximum of S, finds a conflict if and only if there is
- * one.
+ * *Between blocks*: let F be the earliest return and S the latest invocation in a block. P must precede Q if and only
+ * if F(P) < S(Q). Sort the blocks by min(F, S). This order satisfies every such constraint between blocks that do not
+ * conflict: if P must precede Q but min(Q) < min(P), then min(Q) < F(P) < S(Q), so min(Q) = F(Q) < S(P), and the two
+ * conflict. One scan in that order, comparing F with the running maximum of S, therefore finds a conflict if and only
+ * if one exists.
  *
- * Writers that may not have happened are left out, unless a chain of observations shows that they did.
+ * Indeterminate writers are omitted unless a chain of observations shows that they took effect.
  */
 import { NEVER } from '../calls.ts';
 import { CAS, type Columns, NOT, READ, WRITE } from '../columns.ts';
 import { type Answer, type Conflict, type Ends, notApplicable } from './conflict.ts';
 
-/** Judges one key. `wantOrder`: also build a linearization. O(operations), about 30 bytes each. */
+/**
+ * Checks one key, and also builds a linearization if `wantOrder` is set. It takes linear time and about 30 bytes per
+ * operation.
+ */
 export function judgeZones(columns: Columns, wantOrder = false): Answer {
-  if (columns.f.includes(NOT)) return notApplicable('a failed cas says only what was not there');
+  if (columns.f.includes(NOT))
+    return notApplicable('a failed cas only reveals which value was not present');
   const t = new Tables(columns);
   const repeated = t.observe();
   if (repeated !== undefined) return notApplicable(repeated);
@@ -33,32 +37,34 @@ export function judgeZones(columns: Columns, wantOrder = false): Answer {
   return { type: 'valid', order: wantOrder ? t.order() : [] };
 }
 
-/** Tables of small keys are reused for the next key, since with thousands of keys each is needed only for a moment. */
+/** Tables for small keys are reused, which avoids allocating them thousands of times. */
 const SMALL = 1 << 12;
 const SPARE = Array.from({ length: 8 }, () => new Int32Array(SMALL));
 
-/** Table number `i`, with room for `length` entries. It may still hold old ones. */
+/** Returns scratch table `i` with capacity for `length` entries. It may contain stale data. */
 function room(i: number, length: number): Int32Array {
   return length <= SMALL ? (SPARE[i] as Int32Array) : new Int32Array(length);
 }
 
 class Tables {
   readonly #c: Columns;
-  /** Per value: its writer, the earliest return and the latest call of its reads, and the RMW that replaced it. */
+  /**
+   * For each value, its writer, the earliest return and latest invocation of its reads, and the RMW that replaced it.
+   */
   readonly #writer: Int32Array;
   readonly #minRet: Int32Array;
   readonly #maxCall: Int32Array;
   readonly #rmw: Int32Array;
-  /** Per operation: is it a writer with unknown outcome that must have happened? */
+  /** Marks the indeterminate writers that must have taken effect. */
   #included: Uint8Array | undefined;
   #rmws = 0;
   #events = 0;
-  /** Per block: its first value, its earliest return and its latest call. */
+  /** For each block, its first value, its earliest return and its latest invocation. */
   #root: Int32Array = EMPTY;
   #first: Int32Array = EMPTY;
   #last: Int32Array = EMPTY;
   #blocks = 0;
-  /** Per event rank + 1: the block at this place of the scan. */
+  /** The block at each position of the scan, indexed by event rank plus one. */
   #at: Int32Array = EMPTY;
 
   constructor(columns: Columns) {
@@ -70,7 +76,7 @@ class Tables {
     this.#rmw = room(3, size).fill(-1, 0, size);
   }
 
-  /** Pass 1 and 2: fills the tables. Returns why the values are not unique; undefined: they are. */
+  /** Passes 1 and 2 fill the tables. Returns a reason if the values are not unique. */
   observe(): string | undefined {
     const { n, f, a, b, call, ret } = this.#c;
     let roots = 1;
@@ -102,7 +108,7 @@ class Tables {
     return undefined;
   }
 
-  /** Pass 2: finds the writers with unknown outcome that must have happened, since their value was seen. */
+  /** Pass 2 finds the indeterminate writers that must have taken effect because their values were observed. */
   #include(): void {
     const { n, f, a, ret, size } = this.#c;
     const included = (this.#included = new Uint8Array(n));
@@ -123,7 +129,7 @@ class Tables {
     return this.#c.ret[i] !== NEVER || (this.#included as Uint8Array)[i] === 1;
   }
 
-  /** Pass 3: checks that every value that was seen has a writer, and that no value was replaced twice. */
+  /** Pass 3 checks that every observed value has a writer and that no value was replaced twice. */
   link(): Conflict | undefined {
     const { n, f, a, size, row } = this.#c;
     for (let v = 1; v < size; v++)
@@ -142,7 +148,7 @@ class Tables {
     return undefined;
   }
 
-  /** Pass 4: checks that each block agrees with real time inside. */
+  /** Pass 4 checks that each block respects real-time order internally. */
   walkBlocks(): Conflict | undefined {
     const { n, f, a } = this.#c;
     this.#at = room(7, this.#events + 2).fill(-1, 0, this.#events + 2);
@@ -156,7 +162,7 @@ class Tables {
     return seen === this.#rmws ? undefined : this.#cycle();
   }
 
-  /** Walks one block from its first value. Returns the number of RMWs in it. */
+  /** Walks one block from its first value, and returns the number of RMWs in it. */
   #walk(root: number, writer: number): number | Conflict {
     const { call, ret, b } = this.#c;
     let latest = writer < 0 ? -1 : (call[writer] as number);
@@ -188,7 +194,7 @@ class Tables {
     return seen;
   }
 
-  /** Pass 5, the scan: looks for two blocks each of which must stand before the other. */
+  /** Pass 5 scans for two blocks that must each precede the other. */
   scanBlocks(): Conflict | undefined {
     let latest = -2;
     let holder = -1;
@@ -206,7 +212,7 @@ class Tables {
     return undefined;
   }
 
-  /** The linearization: the blocks in the order of the scan, each part by part; reads of one value by their calls. */
+  /** Builds the linearization: the blocks in scan order, with the reads of each value in invocation order. */
   order(): Int32Array {
     const { n, f, a, b, row, size } = this.#c;
     const head = new Int32Array(size).fill(-1);
@@ -236,7 +242,7 @@ class Tables {
     return order.subarray(0, length);
   }
 
-  /** The read of `v` that returned first. */
+  /** Returns the read of `v` that completed first. */
   #readEnding(v: number): number {
     const { f, a, ret } = this.#c;
     const at = this.#minRet[v];
@@ -248,7 +254,10 @@ class Tables {
     return -1;
   }
 
-  /** `after`, which writes or reads `value`, ended before the earlier part that was called at `latest`. */
+  /**
+   * Builds the conflict for `after`, which writes or reads `value` and completed before an earlier element was invoked
+   * at `latest`.
+   */
   #inverted(root: number, latest: number, after: number, value: number): Conflict {
     const { call, row } = this.#c;
     const before = this.#find((i) => call[i] === latest);
@@ -263,7 +272,7 @@ class Tables {
     };
   }
 
-  /** The writers of a block, from the value that the first of `parts` wrote or saw up to `last`. */
+  /** Returns the writers in a block from the value that the first of `parts` wrote or read up to `last`. */
   #between(root: number, parts: readonly number[], last: number): number[] {
     const writers: number[] = [];
     let inside = false;
@@ -277,7 +286,7 @@ class Tables {
     }
   }
 
-  /** The value that a READ saw; -1 for other operations. */
+  /** Returns the value that a READ observed, or -1 for any other operation. */
   #saw(i: number): number {
     return this.#c.f[i] === READ ? (this.#c.a[i] as number) : -1;
   }
@@ -300,7 +309,7 @@ class Tables {
     return { kind: 'interleaved', first: ends[0], second: ends[1], links };
   }
 
-  /** Names RMWs that no block reaches: each replaced the value of another one, in a circle. */
+  /** Builds the conflict for RMWs that no block reaches, which must replace each other's values in a cycle. */
   #cycle(): Conflict {
     const { n, f, a, b, row } = this.#c;
     const reached = new Uint8Array(n);

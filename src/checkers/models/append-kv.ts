@@ -1,8 +1,10 @@
 /**
- * A text per key: `get`, `put`, `append` (Porcupine's key-value histories). An absent key is the empty text.
+ * A string per key with `get`, `put` and `append`, as in Porcupine's key-value histories. An absent key is the empty
+ * string.
  *
- * If no text that was ever read begins with the current one, no read can fit until the next put. All such texts count
- * as one *dead* state. This is exact, and keeps appends without answers from multiplying the states.
+ * If the current string is not a prefix of any string that was read, no read can succeed until the next put. All such
+ * strings are merged into one *dead* state. This is exact, and keeps appends without a result from multiplying the
+ * states.
  */
 import { firstWhere } from '../../base/first-where.ts';
 import type { Value } from '../../base/operation.ts';
@@ -11,7 +13,10 @@ import type { Model } from '../checker.ts';
 
 const DEAD = null;
 
-/** State: the text, or dead. Without `calls` it is not known what is read or put, so no text is dead. */
+/**
+ * The state is the current string or the dead state. Without `calls`, the reads are unknown and no string is considered
+ * dead.
+ */
 export function appendKvModel(
   initial: Value,
   calls: readonly Call[] = [],
@@ -46,7 +51,7 @@ export function appendKvModel(
         case 'append':
           return s === DEAD ? DEAD : alive(s + textOf(op.value));
         default:
-          throw new TypeError(`the append-kv model knows no operation "${op.f}"`);
+          throw new TypeError(`the append-kv model does not support the operation "${op.f}"`);
       }
     },
   };
@@ -61,7 +66,7 @@ function textOf(value: Value): string {
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
 
-/** Does one of the sorted texts begin with `text`? */
+/** Returns whether any of the sorted strings starts with `text`. */
 function beginsOne(sorted: readonly string[], text: string): boolean {
   const first = firstWhere(sorted.length, (i) => (sorted[i] as string) >= text);
   return sorted[first]?.startsWith(text) === true;

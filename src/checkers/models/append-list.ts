@@ -1,8 +1,8 @@
-/** The sequential list: append an element (the answer is the length), read the whole list. */
+/** The sequential specification of a list. `append` returns the new length, and `read` returns the whole list. */
 import type { Value } from '../../base/operation.ts';
 import type { Model } from '../checker.ts';
 
-/** State: the elements. An absent list is empty. */
+/** The state is the list of elements. An absent list is empty. */
 export function appendListModel(initial: Value): Model<readonly Value[]> {
   return {
     name: 'append-list',
@@ -18,7 +18,8 @@ export function appendListModel(initial: Value): Model<readonly Value[]> {
         const saw = asList(result.type === 'ok' ? result.value : (result.observed ?? null));
         return saw !== undefined && JSON.stringify(saw) === JSON.stringify(s) ? s : undefined;
       }
-      if (op.f !== 'append') throw new TypeError(`the list model knows no operation "${op.f}"`);
+      if (op.f !== 'append')
+        throw new TypeError(`the list model does not support the operation "${op.f}"`);
       const after = [...s, op.value];
       const answer = result.type === 'ok' ? result.result : undefined;
       return answer === undefined || answer === after.length ? after : undefined;
@@ -26,12 +27,12 @@ export function appendListModel(initial: Value): Model<readonly Value[]> {
   };
 }
 
-/** Is it the empty list? An absent one is. */
+/** Returns whether the value is an empty or absent list. */
 export function isEmptyList(value: Value): boolean {
   return asList(value)?.length === 0;
 }
 
-/** The list that a value is, or undefined; an absent one is empty. */
+/** Returns the value as a list, treating absent as empty, or undefined if it is not a list. */
 export function asList(value: Value | undefined): readonly Value[] | undefined {
   if (value === null) return [];
   return Array.isArray(value) ? (value as readonly Value[]) : undefined;

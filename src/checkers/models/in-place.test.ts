@@ -1,4 +1,4 @@
-/** Collections that change in place, beside the models that searches use. */
+/** Compares the mutable collections with the immutable models that searches use. */
 import { expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import type { Value } from '../../base/operation.ts';
@@ -14,7 +14,7 @@ type Done = Pick<HistoryEvent, 'f' | 'type' | 'value' | 'result'>;
 
 const ASKING = new Set(['read', 'dequeue']);
 
-/** One after the other. */
+/** Builds a history of sequential operations. */
 function eventsOf(all: readonly Done[]): HistoryEvent[] {
   return all
     .flatMap((done): Done[] => [
@@ -24,7 +24,10 @@ function eventsOf(all: readonly Done[]): HistoryEvent[] {
     .map((event, index) => ({ ...event, index, time: index, process: index >> 1 }));
 }
 
-/** With any answer, of few, so that some are right. `fresh`: an element that nobody put in yet. */
+/**
+ * Generates an operation with a result from a small domain, so that some results are correct. `fresh` is an unused
+ * element.
+ */
 function anyOf(r: Random, f: string, fresh: Value): Done {
   const type = r.below(6) === 0 ? 'info' : 'ok';
   const element = (): Value => [0, 1, '1', [1]][r.below(4)] as Value;
@@ -34,36 +37,39 @@ function anyOf(r: Random, f: string, fresh: Value): Done {
   return { f, type, value, ...(f !== 'enqueue' && r.below(2) === 0 && { result: r.below(3) }) };
 }
 
-test.each(['set', 'list', 'queue', 'bag'] as const)('%s: both accept the same orders', (kind) => {
-  const met = { right: 0, wrong: 0 };
-  const names = OPERATIONS[kind];
-  for (let i = 0; i < cases(2000); i++) {
-    const r = random(`in-place/${kind}/${i}`);
-    const all = [0, 1, '1', [1], 2]
-      .slice(0, 2 + r.below(4))
-      .map((fresh) => anyOf(r, names[r.below(names.length)] as string, fresh));
-    const calls = callsByKey(eventsOf(all))[0]?.calls ?? [];
-    const order = [...calls.keys()];
-    const slow = verifyLinearization(calls, order, builtInModel(kind, calls, null)) === undefined;
-    const quick = verifyLinearization(calls, order, inPlace(kind, calls, null) as InPlace);
-    expect(quick === undefined, JSON.stringify(all)).toBe(slow);
-    met[slow ? 'right' : 'wrong']++;
-  }
-  expect(Math.min(met.right, met.wrong)).toBeGreaterThan(200);
-});
+test.each(['set', 'list', 'queue', 'bag'] as const)(
+  '%s: both implementations accept the same orders',
+  (kind) => {
+    const met = { right: 0, wrong: 0 };
+    const names = OPERATIONS[kind];
+    for (let i = 0; i < cases(2000); i++) {
+      const r = random(`in-place/${kind}/${i}`);
+      const all = [0, 1, '1', [1], 2]
+        .slice(0, 2 + r.below(4))
+        .map((fresh) => anyOf(r, names[r.below(names.length)] as string, fresh));
+      const calls = callsByKey(eventsOf(all))[0]?.calls ?? [];
+      const order = [...calls.keys()];
+      const slow = verifyLinearization(calls, order, builtInModel(kind, calls, null)) === undefined;
+      const quick = verifyLinearization(calls, order, inPlace(kind, calls, null) as InPlace);
+      expect(quick === undefined, JSON.stringify(all)).toBe(slow);
+      met[slow ? 'right' : 'wrong']++;
+    }
+    expect(Math.min(met.right, met.wrong)).toBeGreaterThan(200);
+  },
+);
 
-test('what does not begin empty is left to the model', () => {
+test('leaves a collection that is not initially empty to the model', () => {
   expect(inPlace('set', [], [1])).toBeUndefined();
   expect(inPlace('register', [], null)).toBeUndefined();
 });
 
-// By a copy of the state for each step these would take minutes.
+// These would take minutes if every step copied the state.
 test.each([
   ['set', 'add', 'read'],
   ['append-list', 'append', 'read'],
   ['queue', 'enqueue', 'dequeue'],
   ['unordered-queue', 'enqueue', 'dequeue'],
-])('a %s that is filled with 60,000 elements is proved', (model, put, take) => {
+])('verifies a %s that grows to 60,000 elements', (model, put, take) => {
   const elements = Array.from({ length: 60_000 }, (_, i) => i);
   const events = eventsOf([
     ...elements.map((value): Done => ({ f: put, type: 'ok', value })),

@@ -1,6 +1,6 @@
 /**
- * Collections whose steps change the state itself. A search cannot use them, since it goes back to earlier states. One
- * order can be replayed with them, at a cost that does not grow with what the collection holds.
+ * Collection models whose steps mutate the state. A search cannot use them because it backtracks, but they can replay
+ * one order at a cost per step that is independent of the collection's size.
  */
 import type { Value } from '../../base/operation.ts';
 import { type Call, type Id, idOf, isOk, isTake } from '../calls.ts';
@@ -9,10 +9,12 @@ import { asList, isEmptyList } from './append-list.ts';
 import type { ObjectKind } from './models.ts';
 import { isTrue } from './set.ts';
 
-/** Good for one replay. */
+/** A mutable model, which can be used for only one replay. */
 export type InPlace<S = unknown> = Pick<Model<S>, 'init' | 'step'>;
 
-/** An empty collection of that kind; undefined: it is of another kind, or does not begin empty. */
+/**
+ * Returns an empty mutable collection, or undefined if the kind is unsupported or the object is not initially empty.
+ */
 export function inPlace(
   kind: ObjectKind | undefined,
   calls: readonly Call[],
@@ -55,7 +57,7 @@ function list(): InPlace<Id[]> {
   };
 }
 
-/** State: all that was ever put in, and how many of these are out again. */
+/** The state is every element ever enqueued, and the number of them that have been dequeued. */
 function queue(): InPlace<{ readonly all: Id[]; out: number }> {
   return {
     init: { all: [], out: 0 },
@@ -71,8 +73,8 @@ function queue(): InPlace<{ readonly all: Id[]; out: number }> {
 }
 
 /**
- * State: how often each element is inside that somebody is known to have taken, and how many others are. A dequeue of
- * unknown outcome takes one of the others. Where an element is put in twice that may be the wrong guess.
+ * The state counts each element that some known dequeue returns, and all other elements together. An indeterminate
+ * dequeue removes one of the others, which may be the wrong guess if an element is enqueued twice.
  */
 function bag(calls: readonly Call[]): InPlace<{ readonly held: Map<Id, number>; others: number }> {
   const takes = calls.filter((call) => isTake(call) && isOk(call));

@@ -1,21 +1,21 @@
-/** Chooses the model for a history if neither the user nor its header names one. */
+/** Infers the model for a history when neither the user nor the header specifies one. */
 import type { HistoryEvent } from '../../history/event.ts';
 import { TXN_KINDS, isTxnKind } from '../../history/columnar/txns.ts';
 import { txnKind } from '../elle/txns.ts';
 import { MODEL_NAMES, OPERATIONS, isModelName } from './models.ts';
 
 export type Inferred =
-  | { readonly model: string; readonly how: 'named' | 'by its operations' }
-  /** No model fits: why, and which ones could be meant; `odd`: an operation that none knows. */
+  | { readonly model: string; readonly how: 'named' | 'inferred from the operations' }
+  /** No model applies. `candidates` lists the plausible ones, and `odd` is an operation that no model supports. */
   | { readonly why: string; readonly candidates: readonly string[]; readonly odd?: string };
 
-/** The named model (by a flag, else by the header) if it is built in; without a name, one that fits the operations. */
+/** Returns the named model if it is built in. Without a name, infers a model from the operations. */
 export function inferModel(events: readonly HistoryEvent[], named: string | undefined): Inferred {
   if (named !== undefined)
     return isModelName(named) || isTxnKind(named)
       ? { model: named, how: 'named' }
       : {
-          why: `there is no built-in model "${named}"`,
+          why: `unknown built-in model "${named}"`,
           candidates: [...MODEL_NAMES, ...TXN_KINDS],
         };
   const seen = new Set<string>();
@@ -24,16 +24,20 @@ export function inferModel(events: readonly HistoryEvent[], named: string | unde
   if (fs.includes('txn')) {
     const kind = txnKind(events);
     return kind !== undefined
-      ? { model: kind, how: 'by its operations' }
+      ? { model: kind, how: 'inferred from the operations' }
       : {
-          why: 'its transactions are neither of list-append nor of rw-register',
+          why: 'its transactions are neither list-append nor rw-register',
           candidates: [...TXN_KINDS, 'multi-register'],
         };
   }
   const odd = fs.find((f) => !Object.values(OPERATIONS).some((known) => known.includes(f)));
   if (odd !== undefined)
-    return { why: `no built-in model knows the operation "${odd}"`, candidates: MODEL_NAMES, odd };
-  const by = 'by its operations' as const;
+    return {
+      why: `no built-in model supports the operation "${odd}"`,
+      candidates: MODEL_NAMES,
+      odd,
+    };
+  const by = 'inferred from the operations' as const;
   const only = (...names: readonly string[]): boolean =>
     fs.length > 0 && fs.every((f) => names.includes(f));
   if (only('acquire', 'release')) return { model: 'mutex', how: by };
@@ -42,7 +46,7 @@ export function inferModel(events: readonly HistoryEvent[], named: string | unde
   if (only('push', 'pop')) return { model: 'stack', how: by };
   if (only('enqueue', 'dequeue'))
     return {
-      why: 'elements come out of this queue in another order than they were put in, and nobody said whether they may',
+      why: 'elements leave this queue in a different order than they entered it, and the history does not say whether that is allowed',
       candidates: ['queue', 'unordered-queue'],
     };
   const wholes = events.some((e) => e.f === 'read' && e.type === 'ok' && Array.isArray(e.value));
@@ -51,7 +55,7 @@ export function inferModel(events: readonly HistoryEvent[], named: string | unde
   const appends = fs.includes('append');
   if (appends && fs.length > 1)
     return {
-      why: `the operations ${fs.join(', ')} fit no one model`,
+      why: `no single model supports the operations ${fs.join(', ')}`,
       candidates: ['append-list', 'cas-register'],
     };
   if (appends) return { model: 'append-list', how: by };

@@ -32,12 +32,12 @@ test.each<[Value, string, Value, Outcome, Value | undefined]>([
   [3, 'delete', null, ok(null, 0), undefined],
   [null, 'delete', null, ok(null, 0), null],
   [{ b64: '/w==' }, 'read', null, ok({ b64: '/w==' }), { b64: '/w==' }],
-])('a register of %j: %s %j gives %j, then holds %j', (state, f, value, outcome, after) => {
+])('a register holding %j: %s %j with outcome %j leaves %j', (state, f, value, outcome, after) => {
   const model = registerModel({ initial: null, nullIsZero: false });
   expect(model.step(state, { f, key: 1, value }, outcome)).toEqual(after);
 });
 
-test('where adds are seen, absent and 0 are one value', () => {
+test('treats absent and 0 as equal on keys with adds', () => {
   const model = registerModel({ initial: null, nullIsZero: true });
   expect(model.init).toBe(0);
   expect(model.step(0, { f: 'read', key: 1, value: null }, ok(null))).toBe(0);
@@ -45,7 +45,7 @@ test('where adds are seen, absent and 0 are one value', () => {
   expect(model.step(0, { f: 'delete', key: 1, value: null }, ok(null, 1))).toBe(0);
 });
 
-test('a list grows, and is seen as a whole', () => {
+test('appends to a list and reads it whole', () => {
   const model = appendListModel(null);
   const append = { f: 'append', key: 1, value: 'a' };
   const read = { f: 'read', key: 1, value: null };
@@ -61,13 +61,13 @@ test('a list grows, and is seen as a whole', () => {
   expect(model.step(['a'], read, lost)).toEqual(['a']);
 });
 
-test('states of different values have different keys', () => {
+test('gives different keys to states with different values', () => {
   const { key } = registerModel({ initial: null, nullIsZero: false });
   const values: Value[] = [null, 0, 1, '0', 'null', '', [], [0], { b64: '' }];
   expect(new Set(values.map((v) => key(v))).size).toBe(values.length);
 });
 
-test('an operation that a model does not know is said', () => {
+test('reports an operation that a model does not support', () => {
   const push = { f: 'push', key: 1, value: 1 };
   expect(() => registerModel({ initial: null, nullIsZero: false }).step(1, push, lost)).toThrow(
     'push',
@@ -76,7 +76,7 @@ test('an operation that a model does not know is said', () => {
 });
 
 test.each([
-  ['0 invoke read', undefined, { model: 'register', how: 'by its operations' }],
+  ['0 invoke read', undefined, { model: 'register', how: 'inferred from the operations' }],
   ['0 invoke write 1', undefined, { model: 'register' }],
   ['0 invoke write 1\n1 invoke cas [1,2]', undefined, { model: 'cas-register' }],
   ['0 invoke add 1\n1 invoke read', undefined, { model: 'counter' }],
@@ -88,14 +88,18 @@ test.each([
     { candidates: ['append-list', 'cas-register'] },
   ],
   ['0 invoke txn []', undefined, { candidates: ['list-append', 'rw-register', 'multi-register'] }],
-  ['0 invoke shove 1', undefined, { why: 'no built-in model knows the operation "shove"' }],
-  ['0 invoke read', 'heap', { why: 'there is no built-in model "heap"' }],
+  ['0 invoke shove 1', undefined, { why: 'no built-in model supports the operation "shove"' }],
+  ['0 invoke read', 'heap', { why: 'unknown built-in model "heap"' }],
   ['0 invoke acquire\n1 invoke release', undefined, { model: 'mutex' }],
   ['0 invoke get\n1 invoke append "x"', undefined, { model: 'append-kv' }],
   ['0 invoke enqueue 1', undefined, { candidates: ['queue', 'unordered-queue'] }],
-  ['0 invoke push 1\n1 invoke pop', undefined, { model: 'stack', how: 'by its operations' }],
+  [
+    '0 invoke push 1\n1 invoke pop',
+    undefined,
+    { model: 'stack', how: 'inferred from the operations' },
+  ],
   ['0 invoke add 1\n0 ok add 1\n0 invoke read\n0 ok read [1]', undefined, { model: 'set' }],
   ['0 invoke add 1\n1 invoke remove 1', undefined, { model: 'set' }],
-])('the model of %j, named %s, is %j', (text, named, expected) => {
+])('the model for %j, given the name %s, is %j', (text, named, expected) => {
   expect(inferModel(eventsOf(text), named)).toMatchObject(expected);
 });

@@ -1,4 +1,4 @@
-/** The built-in models by name, and which of them fits the operations of a key. */
+/** Looks up the built-in models by name, and infers which one applies to a key's operations. */
 import type { Value } from '../../base/operation.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { isWriting } from '../../history/written.ts';
@@ -15,7 +15,7 @@ import { registerModel } from './register.ts';
 import { setModel } from './set.ts';
 import { stackModel } from './stack.ts';
 
-/** The kind of object that each model describes. The names of registers only tell which operations to expect. */
+/** The kind of object that each model describes. The register variants differ only in which operations they expect. */
 const KINDS = {
   register: 'register',
   'cas-register': 'register',
@@ -54,7 +54,7 @@ export function isModelName(name: string): name is ModelName {
   return Object.hasOwn(KINDS, name);
 }
 
-/** The kind of object that the model's name gives, else the one that the operations fit; or why there is none. */
+/** Returns the kind of object for the named model, or else for the operations, or the reason why none applies. */
 export function objectKind(
   calls: readonly Call[],
   name: ModelName | undefined,
@@ -63,25 +63,25 @@ export function objectKind(
   const odd = calls.find((call) => !OPERATIONS[kind].includes(call.invoke.f));
   if (odd === undefined) return kind === 'register' ? wellAsked(calls) : { kind };
   return {
-    unfit: `the ${name ?? kind} model knows no operation "${odd.invoke.f}" (event ${odd.invoke.index}); it knows ${OPERATIONS[kind].join(', ')}`,
+    unfit: `the ${name ?? kind} model does not support the operation "${odd.invoke.f}" (event ${odd.invoke.index}); it supports ${OPERATIONS[kind].join(', ')}`,
   };
 }
 
-/** Checks the arguments of a register's operations: a cas needs two values, an add a number. */
+/** Validates the arguments of register operations: a cas needs two values and an add needs a number. */
 function wellAsked(calls: readonly Call[]): ReturnType<typeof objectKind> {
   for (const { invoke } of calls) {
     const { f, value, index } = invoke;
     if (f === 'cas' && !(Array.isArray(value) && value.length === 2))
-      return { unfit: `a cas takes [old, new], event ${index} has ${JSON.stringify(value)}` };
+      return { unfit: `a cas takes [old, new], but event ${index} has ${JSON.stringify(value)}` };
     if (f === 'add' && typeof value !== 'number')
       return {
-        unfit: `an add to a register takes a number, event ${index} has ${JSON.stringify(value)}`,
+        unfit: `an add to a register takes a number, but event ${index} has ${JSON.stringify(value)}`,
       };
   }
   return { kind: 'register' };
 }
 
-/** The kind of object that the operations of a key suggest. */
+/** Infers the kind of object from a key's operations. */
 function kindByCalls(calls: readonly Call[]): ObjectKind {
   const fs = new Set(calls.map((call) => call.invoke.f));
   if (fs.has('acquire') || fs.has('release')) return 'mutex';
@@ -104,7 +104,7 @@ const MODELS: Readonly<Record<ObjectKind, (initial: Value, calls: readonly Call[
   text: appendKvModel,
 };
 
-/** The sequential model of a key. */
+/** Returns the sequential model for a key. */
 export function builtInModel(
   kind: ObjectKind,
   calls: readonly Call[],
@@ -114,8 +114,8 @@ export function builtInModel(
 }
 
 /**
- * Did an operation of a key tell something that could have been wrong? Where nil says nothing, a cas that replaced nil
- * says no more than a read of nil, as long as nothing else was done to the key.
+ * Returns whether any operation on a key observed something that could have been wrong. If nil reads are ignored, a
+ * lone cas that replaced nil is ignored too.
  */
 export function tellsAnything(calls: readonly Call[], nilRead: Reading['nilRead']): boolean {
   const telling = calls.filter(observes);
@@ -127,7 +127,7 @@ export function replacesNil({ f, value }: HistoryEvent): boolean {
   return f === 'cas' && Array.isArray(value) && value[0] === null;
 }
 
-/** Did the operation complete with an answer that could have been wrong? */
+/** Returns whether the operation completed with a result that could have been wrong. */
 function observes(call: Call): boolean {
   const { invoke, end } = call;
   const blind = invoke.f !== 'cas' && (invoke.f === 'delete' || isWriting(invoke.f));

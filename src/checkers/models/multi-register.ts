@@ -1,6 +1,6 @@
 /**
- * Several registers, some of which one operation reads or writes together: `txn` with `[["r", key, value], ["w", key,
- * value], …]`, applied in that order as one step.
+ * A set of registers with atomic multi-key operations. A `txn` with `[["r", key, value], ["w", key, value], …]` applies
+ * its micro-operations in order as one step.
  */
 import type { Value } from '../../base/operation.ts';
 import type { Model } from '../checker.ts';
@@ -8,8 +8,8 @@ import type { Model } from '../checker.ts';
 type Micro = readonly [string, Value, Value];
 
 /**
- * State: the value of each key. A read of nil fits every value, not only a register that was never written.
- * `initial`: of every key, or a list of keys with their values.
+ * The state is the value of each key. A read of nil matches any value, not just an unwritten register. `initial` is
+ * either the value of every key or a list of key-value pairs.
  */
 export function multiRegisterModel(initial: Value): Model<ReadonlyMap<string, Value>> {
   const start = new Map<string, Value>();
@@ -28,7 +28,7 @@ export function multiRegisterModel(initial: Value): Model<ReadonlyMap<string, Va
     },
     step(s, op, result) {
       if (op.f !== 'txn')
-        throw new TypeError(`the multi-register model knows no operation "${op.f}"`);
+        throw new TypeError(`the multi-register model does not support the operation "${op.f}"`);
       const after = new Map(s);
       const saw = result.type === 'ok';
       for (const [f, key, value] of microsOf(saw ? result.value : op.value)) {
@@ -41,7 +41,7 @@ export function multiRegisterModel(initial: Value): Model<ReadonlyMap<string, Va
   };
 }
 
-/** The micro-operations of a value; items that are not lists are skipped. */
+/** Returns the micro-operations in a value, skipping items that are not lists. */
 export function microsOf(value: Value | undefined): readonly Micro[] {
   return Array.isArray(value)
     ? (value as readonly Value[]).filter((m): m is Micro & Value => Array.isArray(m))

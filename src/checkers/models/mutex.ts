@@ -1,7 +1,10 @@
-/** The sequential lock: acquire it if it is free, release it if it is held. It does not matter who holds it. */
+/**
+ * The sequential specification of a lock, which can be acquired when free and released when held. It does not track the
+ * holder.
+ */
 import type { Model } from '../checker.ts';
 
-/** State: is the lock held? */
+/** The state is whether the lock is held. */
 export const mutexModel: Model<boolean> = {
   name: 'mutex',
   init: false,
@@ -9,6 +12,6 @@ export const mutexModel: Model<boolean> = {
   step(held, op) {
     if (op.f === 'acquire') return held ? undefined : true;
     if (op.f === 'release') return held ? false : undefined;
-    throw new TypeError(`the mutex model knows no operation "${op.f}"`);
+    throw new TypeError(`the mutex model does not support the operation "${op.f}"`);
   },
 };

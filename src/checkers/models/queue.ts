@@ -1,19 +1,19 @@
 /**
- * Sequential queues: `enqueue` an element, `dequeue` one (the answer is the element, or nil if the queue was empty).
- * First in first out, or without an order.
+ * The sequential specifications of FIFO and unordered queues. `dequeue` returns an element, or nil if the queue is
+ * empty.
  */
 import type { Value } from '../../base/operation.ts';
 import { type Call, isCertain, isUnknown } from '../calls.ts';
 import type { Model } from '../checker.ts';
 
 /**
- * State: the elements as text, oldest first.
+ * The state is the list of serialized elements, oldest first.
  *
- * If the calls of the history are given and each element is put in only once, a step refuses an order that cannot be
- * completed: b behind a, where b was taken out before the dequeue of a was called.
+ * If `calls` is given and each element is enqueued once, a step rejects orders that cannot be completed, namely
+ * enqueuing b behind a when b was dequeued before the dequeue of a was invoked.
  */
 export function queueModel(initial: Value, calls: readonly Call[] = []): Model<readonly string[]> {
-  // Worked out for the first step: most queues are judged without one.
+  // Compute this lazily, because most queues are checked without taking a step.
   let known: { readonly taken: ReturnType<typeof takenOut> } | undefined;
   return {
     name: 'queue',
@@ -29,7 +29,8 @@ export function queueModel(initial: Value, calls: readonly Call[] = []): Model<r
           return undefined;
         return [...s, element];
       }
-      if (op.f !== 'dequeue') throw new TypeError(`the queue model knows no operation "${op.f}"`);
+      if (op.f !== 'dequeue')
+        throw new TypeError(`the queue model does not support the operation "${op.f}"`);
       if (result.type !== 'ok') return s.slice(1);
       if (result.value === null) return s.length === 0 ? s : undefined;
       return s[0] === JSON.stringify(result.value) ? s.slice(1) : undefined;
@@ -38,8 +39,8 @@ export function queueModel(initial: Value, calls: readonly Call[] = []): Model<r
 }
 
 /**
- * The possible contents of a queue without order. There are several once a dequeue of unknown outcome may have taken
- * some element. `free`: the least and the greatest number of elements inside that nobody is known to have taken.
+ * The possible contents of an unordered queue. There are several once an indeterminate dequeue may have removed an
+ * element. `free` is the minimum and maximum number of stored elements that no known dequeue returns.
  */
 interface Bags {
   readonly bags: readonly (readonly string[])[];
@@ -47,11 +48,11 @@ interface Bags {
 }
 
 /**
- * State: the possible contents, each as sorted text.
+ * The state is the set of possible contents, each as a sorted list of serialized elements.
  *
- * If the calls of the history are given and each element is put in only once, elements that nobody is known to have
- * taken are only counted: a dequeue of unknown outcome can have taken nothing else. If the queue was never seen
- * empty, such a dequeue is treated as having taken nothing, since that makes no difference.
+ * If `calls` is given and each element is enqueued once, elements that no known dequeue returns are only counted,
+ * because an indeterminate dequeue cannot have removed anything else. If the queue was never observed to be empty, such
+ * a dequeue is treated as a no-op, which makes no difference.
  */
 export function bagModel(initial: Value, calls: readonly Call[] = []): Model<Bags> {
   const start = startOf(initial).toSorted();
@@ -76,7 +77,8 @@ export function bagModel(initial: Value, calls: readonly Call[] = []): Model<Bag
         return isFree(element)
           ? { bags, free: [free[0] + 1, free[1] + 1] }
           : { bags: bags.map((bag) => [...bag, element].toSorted()), free };
-      if (op.f !== 'dequeue') throw new TypeError(`the queue model knows no operation "${op.f}"`);
+      if (op.f !== 'dequeue')
+        throw new TypeError(`the queue model does not support the operation "${op.f}"`);
       if (result.type === 'fail' || (result.type === 'info' && !seenEmpty)) return s;
       if (result.type === 'info')
         return {
@@ -93,7 +95,7 @@ export function bagModel(initial: Value, calls: readonly Call[] = []): Model<Bag
 
 const EMPTY_BAG: Bags = { bags: [[]], free: [0, 0] };
 
-/** The contents as they are, and without each one of the elements. */
+/** Returns the contents unchanged, and with each single element removed. */
 function oneLess(bag: readonly string[]): (readonly string[])[] {
   return [bag, ...bag.map((_, i) => bag.toSpliced(i, 1))];
 }
@@ -103,14 +105,14 @@ function without(bag: readonly string[], element: string): (readonly string[])[]
   return at === -1 ? [] : [bag.toSpliced(at, 1)];
 }
 
-/** The different contents, each once, in a fixed order. */
+/** Deduplicates the possible contents and sorts them canonically. */
 function different(bags: Bags['bags']): Bags['bags'] {
   if (bags.length < 2) return bags;
   const known = new Map(bags.map((bag) => [bag.join('\n'), bag]));
   return [...known.keys()].toSorted().map((key) => known.get(key) as readonly string[]);
 }
 
-/** The elements that known dequeues returned; undefined: some element was put in twice. */
+/** Returns the elements that known dequeues returned, or undefined if any element was enqueued twice. */
 function takenAtAll(calls: readonly Call[]): ReadonlySet<string> | undefined {
   const put = calls.filter((c) => c.invoke.f === 'enqueue' && c.end?.type !== 'fail');
   if (new Set(put.map((c) => JSON.stringify(c.invoke.value))).size < put.length) return undefined;
@@ -126,7 +128,7 @@ function startOf(initial: Value): string[] {
   return Array.isArray(initial) ? (initial as readonly Value[]).map((e) => JSON.stringify(e)) : [];
 }
 
-/** When each element was taken out; undefined: nothing can be said beforehand. */
+/** Returns when each element was dequeued, or undefined if that cannot be determined in advance. */
 function takenOut(
   calls: readonly Call[],
 ): ReadonlyMap<string, { readonly call: number; readonly ret: number }> | undefined {
@@ -138,7 +140,7 @@ function takenOut(
       if (put.has(element)) return undefined;
       put.add(element);
     } else if (!isCertain(call)) {
-      // It may have taken out any of them.
+      // An indeterminate dequeue may have removed any element.
       if (call.end?.type !== 'fail') return undefined;
     } else taken.set(JSON.stringify(call.end?.value ?? null), { call: call.call, ret: call.ret });
   }

@@ -1,16 +1,14 @@
-/**
- * The sequential register: read, write, cas, add, getset, delete, as in the table of operations (docs/reference/histories.md).
- */
+/** The sequential specification of a register with read, write, cas, add, getset and delete (docs/reference/histories.md). */
 import type { Value } from '../../base/operation.ts';
 import type { Model } from '../checker.ts';
 
 export interface RegisterOptions {
   readonly initial: Value;
-  /** Absent and 0 are one value, as on keys with `add`. */
+  /** Whether an absent value is equivalent to 0, as on keys with `add`. */
   readonly nullIsZero: boolean;
 }
 
-/** State: the value. A cas of unknown outcome that finds another value is refused: it can as well be left out. */
+/** The state is the value. An indeterminate cas that does not match is rejected, because omitting it is equivalent. */
 export function registerModel(options: RegisterOptions): Model<Value> {
   const plain = (v: Value | undefined): Value =>
     v === undefined || (v === null && options.nullIsZero) ? (options.nullIsZero ? 0 : null) : v;
@@ -25,7 +23,7 @@ export function registerModel(options: RegisterOptions): Model<Value> {
       return blind ? { reset: true } : {};
     },
     step(s, op, result) {
-      // Only failures that tell what was there are asked about; such a failure is a read of that value.
+      // The only failures that reach the model report the value that they found, so they act as reads.
       if (result.type === 'fail') return same(s, plain(result.observed)) ? s : undefined;
       const ok = result.type === 'ok' ? result : undefined;
       switch (op.f) {
@@ -54,7 +52,7 @@ export function registerModel(options: RegisterOptions): Model<Value> {
           return plain(null);
         }
         default:
-          throw new TypeError(`the register model knows no operation "${op.f}"`);
+          throw new TypeError(`the register model does not support the operation "${op.f}"`);
       }
     },
   };

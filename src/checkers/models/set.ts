@@ -1,8 +1,8 @@
-/** The sequential set: add an element, remove it, ask for it (`contains`, answered with 1 or 0), read the whole set. */
+/** The sequential specification of a set with `add`, `remove`, `contains` (which returns 1 or 0) and `read`. */
 import type { Value } from '../../base/operation.ts';
 import type { Model } from '../checker.ts';
 
-/** State: the elements as text, sorted. An absent set is empty. */
+/** The state is the sorted list of serialized elements. An absent set is empty. */
 export function setModel(initial: Value): Model<readonly string[]> {
   return {
     name: 'set',
@@ -25,20 +25,20 @@ export function setModel(initial: Value): Model<readonly string[]> {
           return saw?.join('\n') === s.join('\n') ? s : undefined;
         }
         default:
-          throw new TypeError(`the set model knows no operation "${op.f}"`);
+          throw new TypeError(`the set model does not support the operation "${op.f}"`);
       }
     },
   };
 }
 
-/** The elements of a list that was read, as sorted text; undefined: the value is not a list. */
+/** Returns the sorted, serialized elements of a list, or undefined if the value is not a list. */
 export function elementsOf(value: Value): string[] | undefined {
   if (value === null) return [];
   if (!Array.isArray(value)) return undefined;
   return [...new Set((value as readonly Value[]).map((e) => JSON.stringify(e)))].toSorted();
 }
 
-/** Does the answer of a `contains` say yes? */
+/** Returns whether the result of a `contains` is affirmative. */
 export function isTrue(answer: Value | undefined): boolean {
   return answer === 1 || answer === 'true';
 }

@@ -1,27 +1,24 @@
-/**
- * The sequential stack: `push` an element, `pop` the last one (the answer is the element, or nil if the stack was
- * empty).
- */
+/** The sequential specification of a stack. `pop` returns the top element, or nil if the stack is empty. */
 import type { Value } from '../../base/operation.ts';
 import { within } from '../../base/within.ts';
 import type { Foreseen, Foresight, Model } from '../checker.ts';
 
-/** A stack: its top element and the stack below. Stacks with the same elements are the same object. */
+/** An immutable, interned stack. Stacks with the same elements are the same object. */
 export interface Stack {
   readonly id: number;
-  /** The element as text; undefined: the stack is empty. */
+  /** The serialized top element, or undefined if the stack is empty. */
   readonly top: string | undefined;
   readonly below: Stack | undefined;
 }
 
-/** The elements of a stack as text, from the bottom. */
+/** Returns the serialized elements of a stack from bottom to top. */
 export function elementsOfStack(stack: Stack): string[] {
   const elements: string[] = [];
   for (let s: Stack | undefined = stack; s?.top !== undefined; s = s.below) elements.push(s.top);
   return elements.toReversed();
 }
 
-/** State: the stack. `initial`: the elements at the beginning, from the bottom. */
+/** The state is the stack. `initial` lists its initial elements from bottom to top. */
 export function stackModel(initial: Value): Model<Stack> {
   const empty: Stack = { id: 0, top: undefined, below: undefined };
   const known = new Map<string, Stack>();
@@ -37,7 +34,8 @@ export function stackModel(initial: Value): Model<Stack> {
     traits: (_, result) => (result.type === 'ok' && result.value === null ? { pure: true } : {}),
     step(s, op, result) {
       if (op.f === 'push') return pushed(s, text(op.value));
-      if (op.f !== 'pop') throw new TypeError(`the stack model knows no operation "${op.f}"`);
+      if (op.f !== 'pop')
+        throw new TypeError(`the stack model does not support the operation "${op.f}"`);
       if (result.type !== 'ok') return s.below ?? s;
       if (result.value === null) return s.top === undefined ? s : undefined;
       return s.top === text(result.value) ? s.below : undefined;
@@ -50,7 +48,7 @@ function text(value: Value): string {
   return JSON.stringify(value);
 }
 
-/** When an element is popped: not before `from`, and surely before `by`. */
+/** The interval in which an element is popped: no earlier than `from`, and definitely before `by`. */
 interface Way {
   readonly from: number;
   readonly by: number;
@@ -65,11 +63,11 @@ interface Count {
 
 const STAYS: Way = { from: Infinity, by: Infinity };
 
-/** Refuses to push b onto a if a surely comes out first: its pop returned before any that may be of b was called. */
+/** Rejects pushing b on top of a if a's pop returned before any pop that could return b was invoked. */
 function refusesBuried(start: readonly string[], history: readonly Foreseen[]): Foresight<Stack> {
   const ways = waysOut(start, history);
   const earliest = new Map<Stack, number>();
-  /** The first moment by which one of the elements of a stack has been popped. */
+  /** Returns the earliest time by which some element of the stack must have been popped. */
   const outBy = (stack: Stack): number => {
     const unknown: Stack[] = [];
     let s = stack;
@@ -87,8 +85,8 @@ function refusesBuried(start: readonly string[], history: readonly Foreseen[]): 
 }
 
 /**
- * When each element is popped. If it was pushed more often than it was surely popped, it may stay in the stack, or a
- * pop of unknown outcome may have taken it.
+ * Computes when each element is popped. An element with more pushes than known pops may stay on the stack or be removed
+ * by an indeterminate pop.
  */
 function waysOut(start: readonly string[], history: readonly Foreseen[]): ReadonlyMap<string, Way> {
   const counts = new Map<string, Count>();

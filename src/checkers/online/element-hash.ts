@@ -1,7 +1,7 @@
-/** Hashes of elements. They replace elements that every later read must show in the same way. */
+/** Hashes elements, so that those that every later read must contain do not have to be stored. */
 import type { Plain } from './online.ts';
 
-/** A 32-bit hash of an element; equal elements have equal hashes. */
+/** Returns a 32-bit hash of an element. */
 export function hashOf(element: Plain): number {
   if (typeof element === 'number' && Number.isInteger(element))
     return mixed(element | 0, Math.floor(element / 0x1_0000_0000) | 0);
@@ -11,7 +11,7 @@ export function hashOf(element: Plain): number {
   return hash;
 }
 
-/** Combines a hash with another number; the order matters. */
+/** Combines a hash with another number in an order-dependent way. */
 export function mixed(hash: number, next: number): number {
   let h = Math.imul(hash ^ next ^ 0x9e37_79b9, 0x85eb_ca6b);
   h = Math.imul(h ^ (h >>> 15), 0xc2b2_ae35);

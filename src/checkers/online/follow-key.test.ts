@@ -1,4 +1,4 @@
-/** How one key is followed: by which checker, and through pauses. */
+/** Tests which online checker handles a key, and that suspending it has no effect. */
 import { describe, expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
 import type { HistoryEvent } from '../../history/event.ts';
@@ -15,7 +15,7 @@ import {
 import { FollowKey } from './follow-key.ts';
 import { SettledEvents } from './settled-events.ts';
 
-/** Follows it; `pause`: what happens after every event. */
+/** Checks the events online, calling `pause` after each one. */
 function follow(
   events: readonly HistoryEvent[],
   kind: ObjectKind,
@@ -35,7 +35,7 @@ function follow(
   return key;
 }
 
-describe('a key that rested goes on as if it had not', () => {
+describe('a suspended key resumes with the same result', () => {
   test.each([
     ['register', registerFamily(4, 1)],
     ['register', mixedFamily(0)],
@@ -58,8 +58,8 @@ describe('a key that rested goes on as if it had not', () => {
   });
 });
 
-describe('another checker takes over', () => {
-  /** Writes, one after the other. */
+describe('falling back to another checker', () => {
+  /** Builds a history of sequential writes. */
   const writes = (values: readonly number[]): HistoryEvent[] =>
     values.flatMap((value, i) => [
       { index: 2 * i, process: 0, type: 'invoke', f: 'write', key: 1, value, time: 2 * i },
@@ -67,12 +67,12 @@ describe('another checker takes over', () => {
     ]);
   const upTo = (count: number): number[] => Array.from({ length: count }, (_, i) => i);
 
-  test('where a value is written twice soon', () => {
+  test('happens if a value is written twice early in the history', () => {
     const events = writes([...upTo(10), 9]);
     expect(follow(events, 'register', registerFamily(0)).left).toBeUndefined();
   });
 
-  test('for the elements of a set that does not begin empty', () => {
+  test('happens for a set that is not initially empty', () => {
     const ask = (value: number, result: number): HistoryEvent[] => [
       { index: 0, process: 0, type: 'invoke', f: 'contains', key: 1, value, time: 0 },
       { index: 1, process: 0, type: 'ok', f: 'contains', key: 1, value, result, time: 1 },
@@ -83,7 +83,7 @@ describe('another checker takes over', () => {
     expect(follow(ask(8, 1), 'set', family).culprit).toBeDefined();
   });
 
-  test('where that comes late the key is left, with the reason', () => {
+  test('defers the key to the final check, with a reason, if it is too late', () => {
     const events = writes([...upTo(100), 99]);
     expect(follow(events, 'register', registerFamily(0)).left).toBe('a value is written twice');
   });

@@ -1,6 +1,6 @@
 /**
- * Follows the operations of one key with the first checker of its ladder that fits. The first events are kept for a
- * while, so that the next checker can start from the beginning.
+ * Checks one key online, using the first applicable checker in its fallback chain. The earliest events are buffered so
+ * that a fallback can start from the beginning.
  */
 import type { Value } from '../../base/operation.ts';
 import type { Call } from '../calls.ts';
@@ -10,23 +10,26 @@ import { ladderOf } from './ladders.ts';
 import type { Following, Online } from './online.ts';
 import type { SettledSink } from './settled-events.ts';
 
-/** At most this many events are kept for the next checker. */
+/** The maximum number of events to buffer for a fallback. */
 const KEPT_MAX = 128;
 
 export class FollowKey implements SettledSink {
   readonly #kind: ObjectKind;
   readonly #initial: Value;
-  /** Registers: once an `add` was seen, absent and 0 are one value. Until then, notes whether both were seen. */
+  /**
+   * For registers, absent and 0 are equivalent once an `add` is seen. Until then, these flags record whether both have
+   * occurred.
+   */
   #adds = false;
   #null = false;
   #zero = false;
   #rung = 0;
   #online: Online;
-  /** The first events; undefined: it is too late for another checker. */
+  /** The buffered events, or undefined once it is too late to fall back. */
   #kept: Call[] | undefined = [];
-  /** Why the key is left to the final check. */
+  /** The reason why the key was deferred to the final check. */
   left: string | undefined;
-  /** The operation at whose call or return the violation became certain. */
+  /** The operation whose invocation or return made the violation certain. */
   culprit: Call | undefined;
 
   constructor(kind: ObjectKind, initial: Value) {
@@ -36,17 +39,17 @@ export class FollowKey implements SettledSink {
     this.#look(initial);
   }
 
-  /** Number of events kept for the next checker. */
+  /** The number of events buffered for a fallback. */
   get keeps(): number {
     return this.#kept?.length ?? 0;
   }
 
-  /** Has following ended, because of a violation or because the key was left to the final check? */
+  /** Whether online checking has ended, because of a violation or because the key was deferred. */
   get over(): boolean {
     return this.#online === NOTHING;
   }
 
-  /** Drops the events that are kept for the next checker. */
+  /** Discards the buffered events. */
   forget(): void {
     this.#kept = undefined;
   }
@@ -59,14 +62,14 @@ export class FollowKey implements SettledSink {
     if (this.over) return;
     const { f } = call.invoke;
     if (!OPERATIONS[this.#kind].includes(f)) {
-      this.#leave(`"${f}" is no operation of this object`);
+      this.#leave(`this data type does not support "${f}"`);
       return;
     }
     this.#keep(call);
     this.#lookAt(call);
     if (this.#kind === 'register' && f === 'add' && !this.#adds) {
       this.#adds = true;
-      this.#climb(0, 'absent is 0 from an add on, and it came too late to begin again');
+      this.#climb(0, 'an add made absent equivalent to 0 when it was too late to restart');
     } else this.#take('called', call);
   }
 
@@ -82,7 +85,7 @@ export class FollowKey implements SettledSink {
     else if (following !== 'fine') this.#climb(this.#rung + 1, following.unfit);
   }
 
-  /** Asks the checker. Never throws, whatever the values are and whatever a model throws. */
+  /** Passes an event to the current checker. Any exception is converted to an inapplicable result. */
   #ask(what: 'called' | 'returned', call: Call): Following {
     try {
       return this.#online[what](call);
@@ -91,7 +94,7 @@ export class FollowKey implements SettledSink {
     }
   }
 
-  /** Starts again from the first event, with the first checker from `from` on that fits. */
+  /** Replays the buffered events with the first applicable checker at or after index `from`. */
   #climb(from: number, because: string): void {
     let why = because;
     for (this.#rung = from; this.#rung < this.#ladder.length; this.#rung++) {
@@ -131,9 +134,9 @@ export class FollowKey implements SettledSink {
   }
 
   #end(culprit: Call): void {
-    // A later add would make absent and 0 one value, so the violation is not certain.
+    // A later add would make absent equivalent to 0, so the violation is not certain.
     if (this.#null && this.#zero && !this.#adds && this.#kind === 'register') {
-      this.#leave('both absent and 0 were seen, which an add would make one');
+      this.#leave('both absent and 0 were observed, and a later add would make them equivalent');
       return;
     }
     this.culprit = culprit;
@@ -151,7 +154,7 @@ export class FollowKey implements SettledSink {
     if (this.#kind !== 'register' || this.#adds) return;
     const op = registerOp(call);
     if (op === undefined) return;
-    // The operation is a deletion.
+    // The operation is a delete.
     if (isUnfit(op)) return this.#look(null);
     this.#look(op.a);
     if (op.f === CAS) this.#look(op.b);
@@ -163,5 +166,5 @@ export class FollowKey implements SettledSink {
   }
 }
 
-/** Stands for the checker once the key is not followed any more. */
+/** The placeholder checker for a key that is no longer checked online. */
 const NOTHING: Online = { called: () => 'fine', returned: () => 'fine' };

@@ -1,4 +1,4 @@
-/** Follows linearizability, each key by itself. */
+/** Checks linearizability online, one key at a time. */
 import type { Value } from '../../base/operation.ts';
 import { within } from '../../base/within.ts';
 import type { HistoryEvent } from '../../history/event.ts';
@@ -8,9 +8,9 @@ import type { FoundViolation, Follows, Left } from './follows.ts';
 import { FollowKey } from './follow-key.ts';
 import { SettledEvents } from './settled-events.ts';
 
-/** Events between two tidyings, which put idle keys to rest and drop first events where too many are kept. */
+/** The number of events between cleanups, which suspend idle keys and trim the buffered events. */
 const TIDY_EVERY = 4096;
-/** At most this many first events are kept in all, for other checkers to start with. */
+/** The maximum number of events buffered for fallbacks across all keys. */
 const KEPT_MAX = 8192;
 
 interface Key {
@@ -24,9 +24,9 @@ export class FollowKeys implements Follows {
   readonly #initial: Value;
   readonly #keys = new Map<KeyName, Key>();
   readonly #open = new Map<number | string, { readonly key: Key; readonly call: RecordedCall }>();
-  /** Keys that still keep their first events, in the order in which they were met. */
+  /** The keys that still buffer events, in order of first appearance. */
   #keeping: FollowKey[] = [];
-  /** Keys with events since the last tidying, and keys with events in the period before. */
+  /** The keys with events since the last cleanup, and those with events in the period before. */
   #busy = new Set<Key>();
   #before = new Set<Key>();
   #events = 0;

@@ -1,6 +1,6 @@
 /**
- * Follows properties that a single observation can violate for good: identifiers that were given out before, balances
- * that do not add up. The other properties are judged at the end.
+ * Checks online those properties that a single observation can irrevocably violate, namely duplicate IDs and incorrect
+ * bank totals. Other properties are checked at the end.
  */
 import { within } from '../../base/within.ts';
 import type { HistoryEvent, HistoryHeader } from '../../history/event.ts';
@@ -9,10 +9,13 @@ import { bank } from '../properties/bank.ts';
 import type { FoundViolation, Follows, Left } from './follows.ts';
 import { type Plain, plainValue } from './online.ts';
 
-/** Takes an operation that ended. True: the property is violated; a text: why it can be followed no further. */
+/**
+ * Inspects a completed operation. Returns true for a violation, or a string that explains why online checking cannot
+ * continue.
+ */
 type Watch = (call: Call) => boolean | string;
 
-/** The properties that are followed, by the names of their checks. */
+/** The properties that can be checked online, by checker name. */
 const WATCHES: Readonly<Record<string, (header: HistoryHeader) => Watch>> = {
   bank: watchBank,
   'unique-ids': watchIds,
@@ -30,7 +33,7 @@ export class FollowProperty implements Follows {
   readonly waiting = 0;
   violation: FoundViolation | undefined;
 
-  /** `name`: a property for which `isWatched` is true. */
+  /** `name` must be a property for which `isWatched` is true. */
   constructor(name: string, header: HistoryHeader) {
     this.#name = name;
     this.#watch = (WATCHES[name] as (typeof WATCHES)[string])(header);
@@ -62,7 +65,7 @@ function watchBank(header: HistoryHeader): Watch {
   };
 }
 
-/** At most this many identifiers of a key, below the largest one, may not have been given out yet. */
+/** The maximum number of unissued IDs below the largest one that are tracked per key. */
 const HOLES_MAX = 4096;
 
 function watchIds(): Watch {
@@ -70,14 +73,14 @@ function watchIds(): Watch {
   return ({ invoke: { f, key = null, value }, end }) => {
     if (f === 'read') return false;
     const adds = f === 'add' && typeof value === 'number' && value > 0;
-    if (!adds && f !== 'generate') return `"${f}" gives out no identifier`;
+    if (!adds && f !== 'generate') return `"${f}" does not generate an ID`;
     if (end?.type !== 'ok') return false;
     const id = f === 'add' ? end.result : (end.result ?? end.value);
-    if (!Number.isSafeInteger(id)) return 'identifiers are no whole numbers';
+    if (!Number.isSafeInteger(id)) return 'the IDs are not integers';
     const of = within(keys, plainValue(key), () => ({ largest: 0, holes: new Set<number>() }));
     const one = id as number;
-    if (one <= of.largest) return one > 0 ? !of.holes.delete(one) : 'identifiers are below one';
-    if (one - of.largest + of.holes.size > HOLES_MAX) return 'identifiers lie far apart';
+    if (one <= of.largest) return one > 0 ? !of.holes.delete(one) : 'an ID is less than 1';
+    if (one - of.largest + of.holes.size > HOLES_MAX) return 'the IDs are too sparse';
     for (let hole = of.largest + 1; hole < one; hole++) of.holes.add(hole);
     of.largest = one;
     return false;

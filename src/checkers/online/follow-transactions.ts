@@ -1,13 +1,13 @@
 /**
- * Follows transactions: the most recent ones are judged again and again by the final check (`elle/`).
+ * Checks transactions online by repeatedly running the full checker (`elle/`) on a sliding window.
  *
- * If a history has a serial order, the same order restricted to some transactions explains these, once their reads
- * leave out what the others wrote. So what is wrong with some transactions is wrong with the whole history. Anomalies
- * between transactions that are further apart are left to the final check.
+ * A serial order of a history also explains any subset of its transactions, once their reads omit the other
+ * transactions' writes. An anomaly in the window is therefore an anomaly of the whole history. Anomalies between more
+ * distant transactions are left to the final check.
  *
- * Lists are also followed for the whole time (`OnlineList`, where appends count as if their outcome was unknown).
- * That finds a read that shows an element that nobody appended or whose append failed, an element twice, another
- * order than was seen before, or less than a read that had returned.
+ * Each list is also tracked for the whole run by an `OnlineList`, which treats appends as indeterminate. It detects a
+ * read with an element that was never appended or whose append aborted, a duplicate element, an order that differs from
+ * an earlier read, or fewer elements than a completed read.
  */
 import type { Value } from '../../base/operation.ts';
 import { within } from '../../base/within.ts';
@@ -22,26 +22,28 @@ import { type Plain, plainValue } from './online.ts';
 import { OnlineList } from './online-list.ts';
 import { SettledEvents, type SettledSink } from './settled-events.ts';
 
-/** At most this many transactions are judged together; half of them are new. */
+/** The maximum number of transactions in a window, half of which are new. */
 const WINDOW = 512;
-/** Written values remembered for each key, to notice one that comes again; needed only if the values do not grow. */
+/**
+ * The number of written values remembered per key to detect duplicates. This matters only if values do not increase.
+ */
 const REMEMBERED = 256;
 
 interface Txn {
   readonly invoke: HistoryEvent;
   end: HistoryEvent | undefined;
-  /** Its micro-operations, each with the list that it belongs to; empty for registers. */
+  /** The transaction's micro-operations, each with its list. It is empty for registers. */
   readonly calls: readonly { readonly list: FollowList; readonly call: RecordedCall }[];
 }
 
 export class FollowTransactions implements Follows {
   readonly #kind: TxnKind;
   readonly #open = new Map<number | string, Txn>();
-  /** The transactions that ended last and those that are open, in the order of their invocations. */
+  /** The open and the most recently completed transactions, in invocation order. */
   #recent = new Set<Txn>();
   readonly #lists = new Map<Plain, FollowList>();
   readonly #written = new Map<Plain, NewElements>();
-  /** Number of transactions that ended since the last judgement, and the number at which the next one is due. */
+  /** The number of transactions completed since the last check, and the number at which the next check is due. */
   #ended = 0;
   #due = 32;
   left: readonly Left[] = [{ what: 'elle', why: FAR }];
@@ -84,7 +86,12 @@ export class FollowTransactions implements Follows {
     for (const [f, key, value] of micros)
       if (f !== 'r' && !this.#writes(key, value)) {
         this.#unfit = true;
-        this.left = [{ what: 'elle', why: 'written values do not grow: one may come again' }];
+        this.left = [
+          {
+            what: 'elle',
+            why: 'written values do not increase, so a duplicate cannot be ruled out',
+          },
+        ];
         return;
       }
     const calls = this.#kind === 'list-append' ? micros.map((m) => this.#call(invoke, m)) : [];
@@ -125,7 +132,7 @@ export class FollowTransactions implements Follows {
     this.violation ??= { key: name, invoke: found.invoke };
   }
 
-  /** Judges the recent transactions, and forgets the older half of those that ended. */
+  /** Checks the current window and then drops the older half of its completed transactions. */
   #judge(): void {
     this.#ended = 0;
     this.#due = Math.min(2 * this.#due, WINDOW / 2);
@@ -145,9 +152,9 @@ export class FollowTransactions implements Follows {
   }
 }
 
-const FAR = `anomalies between transactions that lie more than ${WINDOW / 2} apart`;
+const FAR = `anomalies between transactions that are more than ${WINDOW / 2} apart`;
 
-/** A list that is followed by what its reads show. */
+/** Tracks one list through the reads of it. */
 class FollowList implements SettledSink {
   readonly key: Value;
   readonly settled = new SettledEvents(this);
@@ -167,7 +174,7 @@ class FollowList implements SettledSink {
   }
 }
 
-/** The micro-operations of an event; an operation on one key counts as one. */
+/** Returns the micro-operations of an event. A single-key operation counts as one. */
 function microsOf({ f, key, value }: HistoryEvent): readonly MicroOp[] {
   if (f === 'txn') return (Array.isArray(value) ? value : []) as readonly MicroOp[];
   return [[MICRO[f] ?? f, key ?? 0, value]];
@@ -175,7 +182,7 @@ function microsOf({ f, key, value }: HistoryEvent): readonly MicroOp[] {
 
 const MICRO: Readonly<Record<string, string>> = { read: 'r', write: 'w' };
 
-/** The events of these transactions in order, without what the others wrote. */
+/** Returns the events of these transactions in order, with other transactions' writes removed from their reads. */
 function seenAlone(txns: readonly Txn[], kind: TxnKind): HistoryEvent[] {
   const written = new Map<Plain, Set<Plain>>();
   for (const { invoke } of txns)

@@ -1,4 +1,4 @@
-/** What is found while a history is recorded is what the check of the whole finds. */
+/** The online checker must agree with the final check of the whole history. */
 import { describe, expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import { random } from '../../base/random.ts';
@@ -26,7 +26,7 @@ import {
 import { Follower } from './follower.ts';
 import { stream } from './stream.case.ts';
 
-/** Follows the events; how many had been taken when a violation was found. */
+/** Checks the events online, and returns how many had been consumed when a violation was found. */
 function follow(
   events: readonly HistoryEvent[],
   header: Omit<HistoryHeader, 'hermes'>,
@@ -41,7 +41,7 @@ function follow(
   return { follower, at };
 }
 
-/** By the definition. */
+/** Decides linearizability by brute force. */
 function linearizable(
   events: readonly HistoryEvent[],
   model: ModelName,
@@ -55,8 +55,8 @@ function linearizable(
 const lines = (events: readonly HistoryEvent[]): string =>
   events.map((e) => JSON.stringify(e)).join('\n');
 
-describe('small histories, against the brute force', () => {
-  /** `exact`: whatever is wrong is found. */
+describe('small histories, compared with brute force', () => {
+  /** `exact` means that the online checker finds every violation. */
   test.each([
     ['register', registerFamily(0), 800, 'exact'],
     ['register', registerFamily(2), 800, 'exact'],
@@ -91,7 +91,7 @@ describe('small histories, against the brute force', () => {
       if (follower.violation !== undefined) {
         seen.invalid++;
         expect(right, `seed ${i}\n${lines(events)}`).toBe(false);
-        // What it had seen by then has no order either.
+        // The prefix that it had consumed must itself be non-linearizable.
         const before = linearizable(events.slice(0, at), model, family);
         expect(before, `seed ${i}, ${at} of\n${lines(events)}`).toBe(false);
       } else if (follower.progress.left > 0) seen.left++;
@@ -108,7 +108,7 @@ describe('small histories, against the brute force', () => {
   });
 });
 
-describe('longer histories, against the check of the whole', () => {
+describe('longer histories, compared with the final check', () => {
   test.each([
     ['register', registerFamily(0), 5],
     ['register', registerFamily(0), 30],
@@ -134,7 +134,7 @@ describe('longer histories, against the check of the whole', () => {
   });
 });
 
-describe('transactions, against the check of the whole', () => {
+describe('transactions, compared with the final check', () => {
   test.each([
     ['list-append', 'serial', 4],
     ['list-append', 'si', 4],
@@ -145,29 +145,32 @@ describe('transactions, against the check of the whole', () => {
     ['rw-register', 'si', 4],
     ['rw-register', 'ru', 1],
     ['rw-register', 'stale', 4],
-  ] as const)('%s of a store that is %s, up to %d at once', (model, level: Level, microsMax) => {
-    const seen = { valid: 0, found: 0, missed: 0 };
-    for (let i = 0; i < 40; i++) {
-      const more = { clients: 5, keys: 3, microsMax, crashed: 5, aborted: 5, writesPerKey: 30 };
-      const events = runStore(random(`t/${i}`), { kind: model, level, txns: 70, ...more });
-      const header = { hermes: 1 as const, model, checks: ['elle'] };
-      const whole = (n: number): unknown =>
-        checkHistory({ header, events: events.slice(0, n), nemesis: [] }, { verdictOnly: true })
-          .valid;
-      const { follower, at } = follow(events, header);
-      if (follower.violation !== undefined) {
-        expect(whole(at), `seed ${i}, ${at} of\n${lines(events)}`).toBe(false);
-        seen.found++;
-      } else if (whole(events.length) === false) seen.missed++;
-      else seen.valid++;
-    }
-    if (level === 'serial') expect(seen).toEqual({ valid: 40, found: 0, missed: 0 });
-    else expect(seen.found).toBeGreaterThan(8);
-    expect(seen.missed).toBe(0);
-  });
+  ] as const)(
+    '%s on a %s store with up to %d concurrent transactions',
+    (model, level: Level, microsMax) => {
+      const seen = { valid: 0, found: 0, missed: 0 };
+      for (let i = 0; i < 40; i++) {
+        const more = { clients: 5, keys: 3, microsMax, crashed: 5, aborted: 5, writesPerKey: 30 };
+        const events = runStore(random(`t/${i}`), { kind: model, level, txns: 70, ...more });
+        const header = { hermes: 1 as const, model, checks: ['elle'] };
+        const whole = (n: number): unknown =>
+          checkHistory({ header, events: events.slice(0, n), nemesis: [] }, { verdictOnly: true })
+            .valid;
+        const { follower, at } = follow(events, header);
+        if (follower.violation !== undefined) {
+          expect(whole(at), `seed ${i}, ${at} of\n${lines(events)}`).toBe(false);
+          seen.found++;
+        } else if (whole(events.length) === false) seen.missed++;
+        else seen.valid++;
+      }
+      if (level === 'serial') expect(seen).toEqual({ valid: 40, found: 0, missed: 0 });
+      else expect(seen.found).toBeGreaterThan(8);
+      expect(seen.missed).toBe(0);
+    },
+  );
 });
 
-describe('properties of which one observation can be wrong', () => {
+describe('properties that a single observation can violate', () => {
   const events = (f: string, answers: readonly HistoryEvent['value'][]): HistoryEvent[] =>
     answers.flatMap((value, i) => {
       const of = { process: i, f, time: i, ...(f === 'add' && { key: 1 }) };
@@ -179,17 +182,17 @@ describe('properties of which one observation can be wrong', () => {
       ];
     });
 
-  test('an identifier that was given out before', () => {
+  test('detects a duplicate ID', () => {
     const header = { checks: ['unique-ids'] };
     expect(follow(events('add', [3, 1, 2, 5]), header).follower.violation).toBeUndefined();
     const { follower, at } = follow(events('add', [3, 1, 2, 1, 6]), header);
     expect(follower.violation?.invoke.index).toBe(6);
     expect(at).toBe(8);
     const named = follow(events('generate', ['a', 'a']), header).follower;
-    expect(named.left).toEqual(['unique-ids: identifiers are no whole numbers']);
+    expect(named.left).toEqual(['unique-ids: the IDs are not integers']);
   });
 
-  test('balances that do not add up', () => {
+  test('detects an incorrect bank total', () => {
     const header = { checks: ['bank'] };
     const sums = (a: number, b: number): number[] => [a, b];
     expect(follow(events('read', [sums(5, 5), sums(2, 8)]), header).follower.violation).toBe(
@@ -200,30 +203,30 @@ describe('properties of which one observation can be wrong', () => {
   });
 });
 
-describe('what is left to the end is named', () => {
-  test('checks of which only the whole history tells', () => {
+describe('reporting what is deferred to the final check', () => {
+  test('lists checkers that need the whole history', () => {
     const header = {
       hermes: 1 as const,
       model: 'append-list',
       checks: ['linearizable', 'set', 'stats'],
     };
-    expect(new Follower(header).left).toEqual(['set, stats: only the whole history tells']);
+    expect(new Follower(header).left).toEqual(['set, stats: it needs the whole history']);
   });
 
-  test('keys that cannot be followed, and why', () => {
+  test('lists keys that cannot be checked online, with the reason', () => {
     const family = listFamily(10);
     const { follower } = follow(randomEvents(random('list'), family), { model: 'register' });
     expect(follower.progress).toMatchObject({ left: 1 });
-    expect(follower.left).toEqual(['1 key: "append" is no operation of this object']);
+    expect(follower.left).toEqual(['1 key: this data type does not support "append"']);
   });
 
-  test('nothing of the workloads that registers, lists and locks are judged by', () => {
+  test('defers nothing for register, list and lock workloads', () => {
     for (const model of ['register', 'cas-register', 'append-list', 'counter'])
       expect(new Follower({ hermes: 1, model, checks: ['linearizable'] }).left).toEqual([]);
   });
 });
 
-describe('a wrong answer in a long history is found soon', () => {
+describe('detects a wrong result in a long history promptly', () => {
   test.each([
     ['register', registerFamily(0), {}],
     ['register', registerFamily(0), { lost: 20 }],
@@ -246,12 +249,12 @@ describe('a wrong answer in a long history is found soon', () => {
       expect(at).toBeGreaterThan(lie);
       waited.push(at - lie);
     }
-    // Until those that were open then have returned.
+    // Detection only has to wait for the operations that were open at the time.
     expect(Math.max(...waited)).toBeLessThan(100);
   });
 });
 
-describe('garbage', () => {
+describe('malformed input', () => {
   const VALUES: readonly HistoryEvent['value'][] = [null, 0, -1, 2 ** 53, 'x', [], [[1]], [1, 1]];
   const FS = [
     'read',
@@ -265,7 +268,7 @@ describe('garbage', () => {
     'acquire',
     'not',
   ];
-  test('nothing breaks, whatever is recorded', () => {
+  test('never throws on arbitrary events', () => {
     for (const model of [
       ...([
         'register',
@@ -306,7 +309,7 @@ describe('garbage', () => {
   });
 });
 
-test('what an operation without outcome replaced may have been written again since', () => {
+test('allows a value that an indeterminate operation replaced to be written again', () => {
   const lines = [
     [0, 'invoke', 'read', null],
     [1, 'invoke', 'cas', [2, 4]],
@@ -324,7 +327,7 @@ test('what an operation without outcome replaced may have been written again sin
   expect(follow(events, { initial: 2 }).follower.violation).toBeUndefined();
 });
 
-test('the violation is named, and how far the judgement is', () => {
+test('reports the violation and the progress', () => {
   const event = (
     index: number,
     process: number,

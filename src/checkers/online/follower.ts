@@ -1,11 +1,10 @@
 /**
- * Checks a history while it is recorded. It follows everything that the header asks for and that can be violated for
- * good before the end. Its memory grows with the open operations, those of unknown outcome and the contents of the
- * keys, not with the length of the history.
+ * Checks a history while it is being recorded. It covers every check in the header that can be irrevocably violated
+ * before the end. Its memory grows with the open and indeterminate operations and the contents of the keys, but not
+ * with the length of the history.
  *
- * It finds violations but never says `valid`. That is left to the final check, which judges the whole history and
- * also explains the violations found here. A violation found here holds for every history that begins with these
- * events.
+ * It finds violations but never reports `valid`. That is left to the final check, which examines the whole history and
+ * also explains the violations. A violation found here holds for every history that starts with the same events.
  */
 import { plural } from '../../base/figures.ts';
 import { within } from '../../base/within.ts';
@@ -20,16 +19,16 @@ import { FollowTransactions } from './follow-transactions.ts';
 import type { FoundViolation, Follows, Left } from './follows.ts';
 
 export interface FollowProgress {
-  /** Number of events that were judged, and of those that wait for an operation that is still open. */
+  /** The number of events checked so far, and the number waiting for an open operation to complete. */
   readonly judged: number;
   readonly waiting: number;
-  /** Number of keys left to the final check. */
+  /** The number of keys deferred to the final check. */
   readonly left: number;
 }
 
 export class Follower {
   #checks: readonly Follows[];
-  /** Checks that need the whole history, and those that were given up. */
+  /** The checks that need the whole history or that were abandoned. */
   readonly #late: Left[] = [];
   #events = 0;
 
@@ -42,7 +41,7 @@ export class Follower {
     });
   }
 
-  /** Takes the next event of a client. Events that do not fit a history are ignored. */
+  /** Consumes the next client event. Malformed events are ignored. */
   take(event: HistoryEvent): void {
     this.#events++;
     this.#each((check) => check.take(event));
@@ -52,7 +51,7 @@ export class Follower {
     this.#each((check) => check.finish());
   }
 
-  /** Never throws: a check that fails on a malformed history is left to the final check. */
+  /** Runs a step on every check. A check that throws on a malformed history is deferred to the final check. */
   #each(step: (check: Follows) => void): void {
     for (const check of this.#checks)
       try {
@@ -69,12 +68,12 @@ export class Follower {
     return undefined;
   }
 
-  /** Is there nothing to follow? */
+  /** Whether there is nothing to check online. */
   get idle(): boolean {
     return this.#checks.length === 0;
   }
 
-  /** What is left to the final check so far, in words: which checks, how many keys, and why. */
+  /** Descriptions of the checks and keys deferred to the final check so far, with the reasons. */
   get left(): readonly string[] {
     const by = new Map<string, { keys: number; readonly names: string[] }>();
     for (const { what, why } of [...this.#checks.flatMap(({ left }) => left), ...this.#late]) {
@@ -96,19 +95,22 @@ export class Follower {
   }
 }
 
-/** The check that follows the history; a text: why it cannot; undefined: it does not apply to such histories. */
+/**
+ * Returns the online check for a checker name, a string that explains why there is none, or undefined if the checker
+ * does not apply.
+ */
 function followed(check: string, header: HistoryHeader): Follows | string | undefined {
   const { model, initial = null } = header;
   const txns = isTxnKind(model);
   if (check === 'elle' && txns && modelsAsked(header) !== undefined)
-    return 'transactions of a weaker promise are judged as a whole';
+    return 'weaker consistency models are checked only on the whole history';
   if (check === 'elle') return txns ? new FollowTransactions(model) : undefined;
   if (isWatched(check)) return new FollowProperty(check, header);
   if (check === 'divergent') return undefined;
-  if (check !== 'linearizable') return 'only the whole history tells';
+  if (check !== 'linearizable') return 'it needs the whole history';
   if (txns) return undefined;
   if (model === undefined) return new FollowKeys('register', initial);
   return isModelName(model)
     ? new FollowKeys(kindOfModel(model), initial)
-    : `there is no model "${model}"`;
+    : `unknown model "${model}"`;
 }

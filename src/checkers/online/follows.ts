@@ -1,27 +1,27 @@
-/** The interface of checks that follow a history while it is recorded. */
+/** The interface for checks that run while a history is being recorded. */
 import type { HistoryEvent } from '../../history/event.ts';
 import type { KeyName } from '../calls.ts';
 
-/** The first violation: the operation at whose call or return it became certain. */
+/** The first violation, identified by the operation whose invocation or return made it certain. */
 export interface FoundViolation {
   readonly key: KeyName;
   readonly invoke: HistoryEvent;
 }
 
-/** What is left to the final check, and why. */
+/** Something that was deferred to the final check, and the reason. */
 export interface Left {
-  /** A key, or the name of a check. */
+  /** Either `key` or the name of a checker. */
   readonly what: 'key' | (string & {});
   readonly why: string;
 }
 
 export interface Follows {
-  /** Number of events that wait for an operation that is still open. */
+  /** The number of events that are waiting for an open operation to complete. */
   readonly waiting: number;
   readonly left: readonly Left[];
   readonly violation: FoundViolation | undefined;
-  /** Takes the next event of a client. */
+  /** Consumes the next client event. */
   take(event: HistoryEvent): void;
-  /** Says that the history has ended. */
+  /** Signals the end of the history. */
   finish(): void;
 }

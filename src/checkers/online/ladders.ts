@@ -1,4 +1,4 @@
-/** Which checkers follow which kind of object: the first one is tried first, the next one if that does not fit. */
+/** The online checkers for each kind of object, in order of preference. Each is a fallback for the one before it. */
 import type { Value } from '../../base/operation.ts';
 import type { Model } from '../checker.ts';
 import { isEmptyList } from '../models/append-list.ts';
@@ -18,12 +18,12 @@ import { Translated, asRegister, telling } from './translated.ts';
 
 export type Ladder = readonly ((initial: Value) => Online)[];
 
-/** The checkers of an object. `adds`: the object is a register with `add`, so that absent is 0. */
+/** Returns the fallback chain for an object. `adds` marks a register with `add`, where absent is equivalent to 0. */
 export function ladderOf(kind: ObjectKind, adds: boolean): Ladder {
   return kind === 'register' && adds ? COUNTERS : LADDERS[kind];
 }
 
-/** Throws what the model throws, as its methods do. */
+/** Creates a frontier search for a model. Errors thrown by the model propagate. */
 function searching(model: Model<unknown>): Online {
   return new Translated(telling, new OnlineFrontier(new ModelVocabulary(model), model.init));
 }
@@ -32,13 +32,16 @@ const byModel = (kind: ObjectKind): Ladder => [
   (initial) => searching(builtInModel(kind, [], initial)),
 ];
 
-/** A checker for objects that begin empty; `what` names such an object. */
+/** Wraps a checker that requires an initially empty object. `what` names the object in the reason. */
 const fromEmpty =
   (what: string, make: () => Online): Ladder[number] =>
   (initial) =>
     isEmptyList(initial)
       ? make()
-      : { called: () => ({ unfit: `${what} that does not begin empty` }), returned: () => 'fine' };
+      : {
+          called: () => ({ unfit: `${what} that is not initially empty` }),
+          returned: () => 'fine',
+        };
 
 const LADDERS: Readonly<Record<ObjectKind, Ladder>> = {
   register: [
@@ -53,7 +56,7 @@ const LADDERS: Readonly<Record<ObjectKind, Ladder>> = {
   list: [fromEmpty('a list', () => new OnlineList()), ...byModel('list')],
   set: [
     fromEmpty('a set', () => new OnlineSet()),
-    // Whether an element is in the set does not depend on the other elements.
+    // The membership of each element is independent of the others.
     (initial) => new OnlineParts(() => searching(builtInModel('set', [], initial)), ['read']),
     ...byModel('set'),
   ],

@@ -1,4 +1,4 @@
-/** What is remembered does not grow with a history: a million operations and more, few clients. */
+/** The online checker's memory must stay bounded on histories with millions of operations and few clients. */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { describe, expect, test } from 'vitest';
@@ -26,7 +26,7 @@ function heapInUse(): number {
   return process.memoryUsage().heapUsed;
 }
 
-/** Follows a history. `grown`: by how many bytes the heap grew in its second half. */
+/** Checks a history online. `grown` is the heap growth in bytes during its second half. */
 function follow(
   events: Iterable<HistoryEvent>,
   total: number,
@@ -43,12 +43,12 @@ function follow(
   return { grown, follower };
 }
 
-/** The heap changes by less without a reason. Half of each history has events for many times as much. */
+/** Heap changes below this size are noise. Retaining half of any test history would take many times as much. */
 const NOISE = 1e6;
-/** What stays of a key that is no longer used. */
+/** The number of bytes retained for a key that is no longer used. */
 const OF_KEY = 4000;
 
-/** A queue that its clients do not let grow: of elements that come again it holds some. */
+/** A queue workload that keeps the queue short and reuses elements. */
 function shortQueue(): Family {
   const family = queueFamily(true, 0);
   let held = 0;
@@ -65,7 +65,7 @@ function shortQueue(): Family {
   };
 }
 
-/** A counter that goes up and down by several numbers. */
+/** A counter workload with several positive and negative increments. */
 function upAndDown(): Family {
   return {
     ...counterFamily(1, 0),
@@ -82,7 +82,7 @@ function upAndDown(): Family {
   };
 }
 
-describe('what is remembered of a stream', () => {
+describe('memory use of the online checker', () => {
   test.each([
     ['register', { family: registerFamily(0), operations: 300_000, clients: 5 }],
     ['register', { family: registerFamily(4, 1), operations: 200_000, clients: 5 }],

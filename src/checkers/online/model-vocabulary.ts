@@ -1,4 +1,4 @@
-/** Numbers for the states and operations of any sequential model, for the online search. */
+/** Numbers the states and operations of any sequential model for the online search. */
 import type { Call } from '../calls.ts';
 import type { Model } from '../checker.ts';
 import { Kinds, ModelMoves } from '../linearizability/frontier/model-task.ts';

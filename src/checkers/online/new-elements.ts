@@ -1,11 +1,11 @@
 /**
- * Tells whether an element is new without remembering all: it is larger than all before, or there are few enough to
- * remember.
+ * Determines whether an element is new in bounded memory. That is possible if it is larger than all earlier ones, or if
+ * there are few enough to remember.
  */
 import type { Value } from '../../base/operation.ts';
 import { plainValue, type Plain } from './online.ts';
 
-/** Number of elements that are remembered by default. */
+/** The default number of elements to remember. */
 const REMEMBERED = 4096;
 
 export class NewElements {
@@ -17,7 +17,7 @@ export class NewElements {
     this.#most = most;
   }
 
-  /** Takes the next element. True: it surely differs from all before. */
+  /** Records an element, and returns true if it definitely differs from all earlier ones. */
   take(value: Value): boolean {
     const larger = typeof value === 'number' && value > this.#largest;
     if (larger) this.#largest = value;

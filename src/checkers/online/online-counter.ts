@@ -1,14 +1,14 @@
 /**
- * Follows counters where every addition adds the same number and answers with the sum. Each addition has a place, as
- * in the chain rule (`linearizability/chain.ts`).
+ * Checks online a counter whose adds all have the same increment and return the sum. Each add has a position, as in the
+ * chain rule (`linearizability/chain.ts`).
  *
- * After an operation at some place has returned, no operation at an earlier place may be called. And when an
- * operation at place p returns, enough additions for the places up to p must have been called: those that were told
- * such a place, and for the rest additions of unknown outcome. So all that has to be kept of finished operations is
- * the highest place and two counts.
+ * Once an operation at some position has returned, no operation at an earlier position may be invoked. When an
+ * operation at position p returns, enough adds must have been invoked to fill the positions up to p, counting those
+ * that returned such a position and the indeterminate ones. Completed operations can therefore be summarized by the
+ * highest position and two counts.
  *
- * What looks wrong at a call may turn out right if another kind of operation is called before it returns, since then
- * these rules do not apply. So a violation is reported only at the return.
+ * An apparent violation at an invocation is void if a different kind of operation is invoked before the return, because
+ * these rules then no longer apply. Violations are therefore reported only at the return.
  */
 import type { Value } from '../../base/operation.ts';
 import { type Call, NEVER, isCertain, isUnknown } from '../calls.ts';
@@ -16,28 +16,28 @@ import { sumSeen } from '../linearizability/counter.ts';
 import type { Following, Online } from './online.ts';
 
 interface Counted {
-  /** What the operation saw or made. */
+  /** The sum that the operation observed or produced. */
   readonly sum: Value;
   readonly adds: boolean;
   readonly wrong: boolean;
 }
 
-const OTHERS: Following = { unfit: 'additions of several numbers, or without an answer' };
+const OTHERS: Following = { unfit: 'the adds have different increments or no result' };
 
 export class OnlineCounter implements Online {
   readonly #initial: Value;
-  /** The number that every addition adds; undefined: none was called yet. */
+  /** The increment of every add, once the first has been invoked. */
   #by: number | undefined;
-  /** The highest place at which an operation has returned, and the number of additions known up to it. */
+  /** The highest position at which an operation has returned, and the number of known adds up to it. */
   #top = 0;
   #filled = 0;
-  /** Number of additions with unknown outcome. */
+  /** The number of indeterminate adds. */
   #lost = 0;
-  /** Places above `#top` of additions that were called. */
+  /** The positions above `#top` whose adds have been invoked. */
   readonly #above = new Set<number>();
   readonly #open = new Map<Call, Counted>();
 
-  /** `initial`: absent is 0. */
+  /** An absent `initial` value counts as 0. */
   constructor(initial: Value) {
     this.#initial = initial;
   }
@@ -45,7 +45,7 @@ export class OnlineCounter implements Online {
   called(call: Call): Following {
     const { f, value } = call.invoke;
     if (!Number.isSafeInteger(this.#initial ?? 0)) return OTHERS;
-    if (f !== 'add' && f !== 'read') return { unfit: `"${f}" beside additions` };
+    if (f !== 'add' && f !== 'read') return { unfit: `"${f}" is mixed with adds` };
     if (!isCertain(call) && (f === 'read' || !isUnknown(call))) return 'fine';
     const adds = f === 'add' && call.end?.type !== 'fail';
     if (adds) {
@@ -80,7 +80,7 @@ export class OnlineCounter implements Online {
     return this.#top - this.#filled <= this.#lost ? 'fine' : 'violated';
   }
 
-  /** The place of an operation by its sum; not an integer if no number of additions gives that. */
+  /** Returns the position for a sum. It is not an integer if no number of adds produces that sum. */
   #placeOf(sum: Value): number {
     const value = sum === null ? 0 : typeof sum === 'number' ? sum : NaN;
     const more = value - ((this.#initial ?? 0) as number);

@@ -1,11 +1,10 @@
 /**
- * The frontier search while operations are recorded. It keeps only the configurations after the last return, the open
- * operations, and the kinds of operations with unknown outcome, nothing of finished operations.
+ * The online variant of the frontier search. It keeps only the configurations after the last return, the open
+ * operations and the kinds of indeterminate operations.
  *
- * Later operations are not known, so no value counts as dead. At first the search is exact: if no configuration is
- * left, that is a violation. If there are too many configurations, operations with unknown outcome may be used any
- * number of times. That allows more than the object does, so having no configuration left is still a proof. If there
- * are still too many, the search gives up.
+ * Future operations are unknown, so no value is ever dead. The search starts out exact, and an empty frontier is a
+ * violation. If there are too many configurations, it lets indeterminate operations apply any number of times. That
+ * over-approximates the object, so an empty frontier is still a proof. If there are still too many, it gives up.
  */
 import { NEVER } from '../calls.ts';
 import { SETS, STATE, TRAIL, USED } from '../linearizability/frontier/antichain.ts';
@@ -18,38 +17,38 @@ import type { Following, Online } from './online.ts';
 import type { Followed } from './translated.ts';
 import type { Vocabulary } from './vocabulary.ts';
 
-/** At most this many configurations are looked at for one return, so that recording is never held up for long. */
+/** The maximum number of configurations to examine per return, so that recording is never delayed for long. */
 const STEPS_MAX = 4000;
-/** At most this many configurations are kept after a return. */
+/** The maximum number of configurations to keep after a return. */
 const WIDTH_MAX = 256;
-/** At most this many kinds of operations with unknown outcome. */
+/** The maximum number of kinds of indeterminate operations. */
 const GONE_MAX = 256;
-/** At most this many operations open at once. */
+/** The maximum number of concurrent operations. */
 const OPEN_MAX = 1024;
-/** With more numbered states than this, the numbers are given out anew. */
+/** States are renumbered once there are more than this many. */
 const STATES_MAX = 4096;
 const BYTES_MAX = 1 << 26;
-/** Room for this many kinds of operations in addition to those that are open. */
+/** The capacity for operation kinds beyond those of the open operations. */
 const KINDS = 64;
-/** Initial number of slots for open operations. */
+/** The initial number of slots for open operations. */
 const SLOTS = 32;
 
-/** The answer if the search gives up. */
-const TOO_WIDE: Following = { unfit: 'too many orders are possible at one time' };
+/** The result when the search gives up. */
+const TOO_WIDE: Following = { unfit: 'too many orders are possible at once' };
 
 export class OnlineFrontier<T> implements Online<Followed<T>> {
-  /** Undefined while the search rests; then `#resting` holds the configurations. */
+  /** The search, or undefined while it is suspended and `#suspended` holds the configurations. */
   #search: Search<T> | undefined;
   #resting: readonly Configuration[] = [];
   readonly #words: Vocabulary<T>;
   readonly #limits = { steps: STEPS_MAX, bytes: BYTES_MAX };
-  /** Open operations by their slots. The slot is also the operation's number in the search. */
+  /** The open operations by slot. The slot is also the operation's index in the search. */
   #running: (Followed<T> | undefined)[] = [];
-  /** Operations with unknown outcome by kind, in the order of their numbers. */
+  /** The indeterminate operations, indexed by kind number. */
   readonly #gone: Gone<T>[] = [];
   #exact = true;
 
-  /** `words`: an empty vocabulary; `initial`: the initial state of the object. */
+  /** `vocabulary` must be empty, and `initial` is the object's initial state. */
   constructor(words: Vocabulary<T>, initial: unknown) {
     this.#words = words;
     this.#resting = [{ state: initial, uses: [], owing: NO_SLOTS, done: NO_SLOTS }];
@@ -80,7 +79,7 @@ export class OnlineFrontier<T> implements Online<Followed<T>> {
     return passed;
   }
 
-  /** Says that no call is expected for a while: if no operation is open, only the configurations are kept. */
+  /** Suspends the search if no operation is open, keeping only the configurations. */
   rest(): void {
     if (this.#search === undefined || this.#running.some((it) => it !== undefined)) return;
     this.#resting = this.#packed();
@@ -117,7 +116,7 @@ export class OnlineFrontier<T> implements Online<Followed<T>> {
     return 'fine';
   }
 
-  /** The number of the operation's kind; makes room if there is none. */
+  /** Returns the number of the operation's kind, growing the vocabulary if necessary. */
   #kindOf(op: T): number {
     const kind = this.#awake().words.kind(op);
     if (kind !== undefined) return kind;
@@ -125,7 +124,10 @@ export class OnlineFrontier<T> implements Online<Followed<T>> {
     return this.#awake().words.kind(op) as number;
   }
 
-  /** Allows more than the object does, which needs fewer configurations. False: this is so already, or no help. */
+  /**
+   * Switches to the over-approximation, which needs fewer configurations. Returns false if it is already in use or
+   * would not help.
+   */
   #loosen(): boolean {
     if (!this.#exact || this.#gone.length === 0) return false;
     const { length } = this.#running;
@@ -135,7 +137,7 @@ export class OnlineFrontier<T> implements Online<Followed<T>> {
     return true;
   }
 
-  /** Builds the search again, with numbers only for what is still in use. */
+  /** Rebuilds the search, renumbering only what is still in use. */
   #renew(slots = this.#running.length): void {
     this.#search = this.#made(this.#packed(), slots);
   }
@@ -144,7 +146,7 @@ export class OnlineFrontier<T> implements Online<Followed<T>> {
     return (this.#search ??= this.#made(this.#resting, Math.max(SLOTS, this.#running.length)));
   }
 
-  /** The configurations in a form that does not depend on the numbers of the search. */
+  /** Exports the configurations in a form that does not depend on the current numbering. */
   #packed(): readonly Configuration[] {
     if (this.#search === undefined) return this.#resting;
     const { words, lost, frontier, open } = this.#search;
@@ -205,7 +207,7 @@ export class OnlineFrontier<T> implements Online<Followed<T>> {
   }
 }
 
-/** The parts of a search. */
+/** The components of a search. */
 interface Search<T> {
   readonly words: Vocabulary<T>;
   readonly open: OpenOperations;
@@ -213,11 +215,11 @@ interface Search<T> {
   readonly frontier: Frontier;
 }
 
-/** A configuration without numbers of the search. `uses`: how often each kind of lost operation was used. */
+/** A configuration that is independent of the numbering. `uses` counts the applied indeterminate operations by kind. */
 interface Configuration {
   readonly state: unknown;
   readonly uses: readonly number[];
-  /** Bit sets over the slots. */
+  /** The bit sets of pending and done slots. */
   readonly owing: Int32Array;
   readonly done: Int32Array;
 }

@@ -1,13 +1,15 @@
 /**
- * Follows lists that begin empty and only grow, where each element is appended once and every read sees the whole list.
+ * Checks online an initially empty, append-only list in which each element is appended once and every read returns the
+ * whole list.
  *
- * The place of an element is known from the answer to its append, or from the first read that shows it. As for
- * counters, after an operation at some place has returned, no operation at an earlier place may be called. The part
- * of the list that every open read is long enough to show is the same in all later reads; only its length and a hash
- * are kept. Different hashes prove a difference. Equal hashes might hide one here, but not from the final check.
+ * An element's position is known from the result of its append or from the first read that contains it. As for
+ * counters, once an operation at some position has returned, no operation at an earlier position may be invoked. The
+ * prefix that every open read is long enough to contain must be the same in all later reads, so only its length and
+ * hash are kept. Different hashes prove a violation. A hash collision could hide one here, but not from the final
+ * check.
  *
- * A *gap* is a place without a known append, up to the highest place at which an operation has returned. For each gap
- * an append without a known place must have been called by then.
+ * A *gap* is a position without a known append, at or below the highest position at which an operation has returned.
+ * For each gap, an append with an unknown position must have been invoked by then.
  */
 import type { Value } from '../../base/operation.ts';
 import { type Call, NEVER, isCertain, isUnknown } from '../calls.ts';
@@ -18,17 +20,17 @@ import { type Following, type Online, type Plain, plainValue } from './online.ts
 interface Append {
   readonly element: Plain;
   readonly call: number;
-  /** The highest place at which an operation had returned when the append was called. */
+  /** The highest position at which an operation had returned when the append was invoked. */
   readonly after: number;
-  /** Undefined: neither told nor seen yet. */
+  /** The position, once it has been returned or observed. */
   place: number | undefined;
-  /** Rank of its return; `NEVER` until then. */
+  /** The rank of the return, or `NEVER` until then. */
   ret: number;
   wrong: boolean;
 }
 
 interface Read {
-  /** Undefined: it saw something that is not a list. */
+  /** The list that was read, or undefined if the result is not a list. */
   readonly list: readonly Value[] | undefined;
   readonly call: number;
   readonly wrong: boolean;
@@ -36,19 +38,19 @@ interface Read {
 
 interface Gap {
   readonly place: number;
-  /** Rank at which an operation at this place or a later one returned. */
+  /** The rank at which an operation at this or a later position returned. */
   readonly until: number;
 }
 
 export class OnlineList implements Online {
-  /** The part that every later read must show: its length and its hash. */
+  /** The length and hash of the prefix that every later read must contain. */
   #settled = 0;
   #hash = 0;
   #top = 0;
-  /** Appends of elements that are not in that part, by element and by place. */
+  /** The appends beyond that prefix, indexed by element and by position. */
   readonly #appends = new Map<Plain, Append>();
   readonly #places = new Map<number, Append>();
-  /** Appends without a known place, in the order of their calls. */
+  /** The appends with an unknown position, in invocation order. */
   readonly #astray = new Set<Append>();
   #gaps: Gap[] = [];
   readonly #reads = new Map<Call, Read>();
@@ -56,7 +58,7 @@ export class OnlineList implements Online {
 
   called(call: Call): Following {
     const { f } = call.invoke;
-    if (f !== 'append' && f !== 'read') return { unfit: `"${f}" beside appends` };
+    if (f !== 'append' && f !== 'read') return { unfit: `"${f}" is mixed with appends` };
     if (isCertain(call) && (f === 'read' || call.end?.type === 'fail')) {
       const { end } = call;
       const list = asList((end?.type === 'fail' ? end.observed : end?.value) ?? null);
@@ -117,12 +119,12 @@ export class OnlineList implements Online {
     if (hash !== this.#hash) return false;
     for (let place = this.#settled + 1; place <= list.length; place++)
       if (!this.#stands(plainValue(list[place - 1] as Value), place)) return false;
-    // An append that had returned before the read was called must be in it.
+    // An append that returned before the read was invoked must appear in it.
     for (const append of this.#astray) if (append.ret < call) return false;
     return this.#advance(list.length, ret) && this.#filled();
   }
 
-  /** Can the element stand at this place? If so, its append gets the place. */
+  /** Assigns the position to the element's append. Returns false if the element cannot be at that position. */
   #stands(element: Plain, place: number): boolean {
     const append = this.#appends.get(element);
     if (append === undefined) return false;
@@ -135,11 +137,11 @@ export class OnlineList implements Online {
     return true;
   }
 
-  /** Notes that an operation at this place has returned. */
+  /** Records that an operation at this position has returned. */
   #advance(place: number, ret: number): boolean {
     if (place <= this.#top) return true;
-    // Every place needs an append. Checked first, so that an absurd answer does not make the loop below
-    // endless.
+    // Every position needs an append. Check this first, so that an absurd result cannot make the loop below run
+    // forever.
     if (place - this.#settled > this.#appends.size) return false;
     for (let p = this.#top + 1; p <= place; p++)
       if (!this.#places.has(p)) this.#gaps.push({ place: p, until: ret });
@@ -147,15 +149,17 @@ export class OnlineList implements Online {
     return this.#filled();
   }
 
-  /** Is there an append for each gap, called before an operation at that place or a later one returned? */
+  /**
+   * Returns whether each gap has an append that was invoked before an operation at that or a later position returned.
+   */
   #filled(): boolean {
     if (this.#gaps.length === 0) return true;
-    // `#astray` is in the order of the calls.
+    // `#unplaced` is in invocation order.
     const astray = [...this.#astray];
     return this.#gaps.every((gap, i) => (astray[i]?.call ?? NEVER) < gap.until);
   }
 
-  /** Moves the part that every open read is long enough to show into the length and the hash. */
+  /** Folds the prefix that every open read is long enough to contain into the length and hash. */
   #settle(): void {
     let end = this.#top;
     for (const { list } of this.#reads.values()) end = Math.min(end, list?.length ?? end);

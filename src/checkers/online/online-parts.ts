@@ -1,4 +1,4 @@
-/** Follows an object that consists of independent parts, each by itself: a set by its elements. */
+/** Checks each independent part of an object separately, such as each element of a set. */
 import { within } from '../../base/within.ts';
 import type { Call } from '../calls.ts';
 import type { Following, Online } from './online.ts';
@@ -9,7 +9,7 @@ export class OnlineParts implements Online {
   readonly #whole: ReadonlySet<string>;
   readonly #parts = new Map<Plain, Online>();
 
-  /** An operation belongs to the part that its value names. `whole`: operations that look at all parts. */
+  /** An operation belongs to the part that its value identifies. `whole` lists the operations that access all parts. */
   constructor(make: () => Online, whole: readonly string[]) {
     this.#make = make;
     this.#whole = new Set(whole);
@@ -21,7 +21,7 @@ export class OnlineParts implements Online {
 
   called(call: Call): Following {
     const { f, value } = call.invoke;
-    if (this.#whole.has(f)) return { unfit: `"${f}" looks at all elements at once` };
+    if (this.#whole.has(f)) return { unfit: `"${f}" accesses all elements at once` };
     return within(this.#parts, plainValue(value), this.#make).called(call);
   }
 

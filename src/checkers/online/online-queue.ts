@@ -1,14 +1,13 @@
 /**
- * Follows queues that begin empty and where each element is put in once. It looks for the patterns that no queue shows
- * (`linearizability/queues.ts`, after Henzinger, Sezgin and Vafeiadis 2013):
+ * Checks online an initially empty queue in which each element is enqueued once. It looks for the illegal patterns of
+ * Henzinger, Sezgin and Vafeiadis (2013), as in `linearizability/queues.ts`:
  *
- * - an element is taken out that nobody put in, or that was taken out before;
- * - first in first out: an element is taken out although an earlier one was surely in the queue and its dequeue had
- *   not been called;
- * - a dequeue finds the queue empty although at every moment of it some element was surely inside.
+ * - an element is dequeued twice, or without having been enqueued;
+ * - in a FIFO queue, an element is dequeued while an earlier one is definitely present and not being dequeued;
+ * - a dequeue finds the queue empty although some element was definitely present throughout.
  *
- * Elements that were taken out are forgotten, so the memory needed is what the queue holds. A dequeue with unknown
- * outcome may have taken out any one element.
+ * Dequeued elements are forgotten, so memory use is proportional to the queue's length. An indeterminate dequeue may
+ * have removed any one element.
  */
 import { within } from '../../base/within.ts';
 import { type Call, NEVER, isCertain, isUnknown } from '../calls.ts';
@@ -16,29 +15,29 @@ import { type Following, type Online, type Plain, plainValue } from './online.ts
 
 interface Element {
   readonly name: Plain;
-  /** Ranks of the call and the return of its enqueue; `NEVER`: not yet. */
+  /** The ranks of the invocation and return of the element's enqueue, or `NEVER` if they have not happened yet. */
   put: number;
   putRet: number;
-  /** Number of open dequeues that will return it, and whether one of them has returned. */
+  /** The number of open dequeues that will return the element, and whether one of them has returned. */
   takes: number;
   out: boolean;
-  /** A dequeue with unknown outcome must have taken it out. */
+  /** Whether an indeterminate dequeue must have removed the element. */
   stuck: boolean;
 }
 
 export class OnlineQueue implements Online {
   readonly #order: 'fifo' | 'any';
   readonly #elements = new Map<Plain, Element>();
-  /** Elements that are surely in the queue, in the order in which their enqueues returned. */
+  /** The elements that are definitely in the queue, in the order in which their enqueues returned. */
   readonly #inside = new Set<Element>();
-  /** Open operations by what they put in or take out; and dequeues that find the queue empty, by their calls. */
+  /** The element of each open enqueue and dequeue, and the invocation rank of each open empty dequeue. */
   readonly #puts = new Map<Call, Element>();
   readonly #takes = new Map<Call, Element>();
   readonly #empties = new Map<Call, number>();
-  /** Number of dequeues with unknown outcome, and of elements that they must have taken out. */
+  /** The number of indeterminate dequeues, and the number of elements that they must have removed. */
   #lost = 0;
   #stuck = 0;
-  /** Rank since which some element was surely in the queue; `NEVER`: it may be empty now. */
+  /** The rank since which the queue has definitely been non-empty, or `NEVER` if it may be empty now. */
   #empty = NEVER;
 
   constructor(order: 'fifo' | 'any') {
@@ -47,11 +46,12 @@ export class OnlineQueue implements Online {
 
   called(call: Call): Following {
     const { f } = call.invoke;
-    if (f !== 'enqueue' && f !== 'dequeue') return { unfit: `"${f}" is no operation of a queue` };
+    if (f !== 'enqueue' && f !== 'dequeue') return { unfit: `a queue does not support "${f}"` };
     if (!isCertain(call) && !isUnknown(call)) return 'fine';
     if (f === 'enqueue') return this.#put(call);
     if (isUnknown(call)) this.#lost++;
-    else if (call.end?.type !== 'ok') return { unfit: 'a failed dequeue that tells something' };
+    else if (call.end?.type !== 'ok')
+      return { unfit: 'a failed dequeue reports an observed value' };
     else if (call.end.value === null) this.#empties.set(call, call.call);
     else this.#take(call, plainValue(call.end.value));
     return 'fine';
@@ -77,13 +77,13 @@ export class OnlineQueue implements Online {
 
   #put(call: Call): Following {
     const element = this.#element(plainValue(call.invoke.value));
-    if (element.put !== NEVER) return { unfit: 'an element is put in twice' };
+    if (element.put !== NEVER) return { unfit: 'an element is enqueued twice' };
     element.put = call.call;
     if (call.ret !== NEVER) this.#puts.set(call, element);
     return 'fine';
   }
 
-  /** Notes an open dequeue. The enqueue of its element may still be called while the dequeue is open. */
+  /** Records an open dequeue. Its element's enqueue may still be invoked while it is open. */
   #take(call: Call, name: Plain): void {
     const element = this.#element(name);
     element.takes++;
@@ -96,7 +96,7 @@ export class OnlineQueue implements Online {
     return within(this.#elements, name, make);
   }
 
-  /** A dequeue has returned the element. Is that possible? */
+  /** Records that a dequeue returned the element, and returns whether that is legal. */
   #isOut(element: Element): boolean {
     if (element.put === NEVER || element.out || element.stuck) return false;
     element.out = true;

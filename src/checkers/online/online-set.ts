@@ -1,12 +1,11 @@
 /**
- * Follows sets that begin empty, to which elements are only added and which are read as a whole: of two reads one must
- * contain the other (`linearizability/whole-set.ts`).
+ * Checks online an initially empty, grow-only set that is read as a whole. Of any two reads, one must contain the other
+ * (`linearizability/whole-set.ts`).
  *
- * An element must be in every read that is called after its add, or a read that showed it, has returned. Once that
- * holds for all open reads, the element is *settled*: only the number of settled elements and a hash are kept.
- * Different hashes prove a difference. Equal hashes might hide one here, but not from the final check. An added
- * element must be known to be new, else it could be one of the settled ones: it is larger than all before, or there
- * are few enough to remember.
+ * An element must be in every read that is invoked after its add, or a read that contained it, has returned. Once that
+ * applies to all open reads, the element is *settled*, and only the count and hash of the settled elements are kept.
+ * Different hashes prove a violation. A hash collision could hide one here, but not from the final check. An added
+ * element must be known to be new, because it could otherwise be one of the settled ones.
  */
 import { type Call, NEVER, isCertain, isUnknown } from '../calls.ts';
 import { elementsOf } from '../models/set.ts';
@@ -16,21 +15,24 @@ import type { Following, Online } from './online.ts';
 
 interface Element {
   readonly call: number;
-  /** Reads called after this rank must show it; `NEVER`: none must so far. */
+  /** Reads invoked after this rank must contain the element. It is `NEVER` if none has to yet. */
   since: number;
 }
 
-/** A read that has returned, kept while reads are open that began before that: they may show less. */
+/**
+ * A completed read. It is kept while reads that were invoked before it returned are open, because they may contain
+ * less.
+ */
 interface Shown {
   readonly ret: number;
   readonly elements: ReadonlySet<string>;
 }
 
 export class OnlineSet implements Online {
-  /** The settled elements: their number, and a hash that does not depend on their order. */
+  /** The number of settled elements, and an order-independent hash of them. */
   #settled = 0;
   #hash = 0;
-  /** The other elements, by their text. */
+  /** The unsettled elements, keyed by their serialized form. */
   readonly #elements = new Map<string, Element>();
   readonly #adds = new Map<Call, string>();
   readonly #reads = new Set<Call>();
@@ -43,7 +45,7 @@ export class OnlineSet implements Online {
       if (call.end?.type === 'ok') this.#reads.add(call);
       return 'fine';
     }
-    if (f !== 'add') return { unfit: 'elements are not only added and read as a whole' };
+    if (f !== 'add') return { unfit: 'the set has operations other than add and read' };
     if (!isCertain(call) && !isUnknown(call)) return 'fine';
     if (!this.#new.take(value)) return { unfit: 'an element may have been added before' };
     const element = JSON.stringify(value);
@@ -84,7 +86,7 @@ export class OnlineSet implements Online {
       }
     }
     if (settled !== this.#settled || hash !== this.#hash) return false;
-    // An element must be in the read if that was required before one of the elements shown was even added.
+    // The read must contain an element that became mandatory before one of its other elements was even added.
     for (const [text, { since }] of this.#elements)
       if (since < latest && !more.has(text)) return false;
     for (const other of this.#shown) if (!this.#comparable(more, other.elements)) return false;
@@ -93,7 +95,7 @@ export class OnlineSet implements Online {
     return true;
   }
 
-  /** Does one of the two contain the other, apart from settled elements? */
+  /** Returns whether one set contains the other, ignoring settled elements. */
   #comparable(x: ReadonlySet<string>, y: ReadonlySet<string>): boolean {
     const within = (a: ReadonlySet<string>, b: ReadonlySet<string>): boolean => {
       for (const text of a) if (!b.has(text) && this.#elements.has(text)) return false;

@@ -1,4 +1,4 @@
-/** What looks wrong while something is open may be explained by who writes a value again. */
+/** An apparent violation during an open operation may be explained by a second write of the same value. */
 import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../../history/event.ts';
 import { callsByKey } from '../calls.ts';
@@ -20,7 +20,7 @@ function events(steps: readonly Step[]): HistoryEvent[] {
   }));
 }
 
-/** A read of 1 is open while 4 is read; who writes 1 again is called after that. */
+/** A read of 1 is open while 4 is read. The second write of 1 is invoked afterwards. */
 const OPEN: readonly Step[] = [
   [1, 'write', 1, 'invoke'],
   [2, 'write', 4, 'invoke'],
@@ -38,7 +38,7 @@ const END: readonly Step[] = [[2, 'read', 1, 'ok']];
 
 test.each([
   ['a second writer explains it', [...OPEN, ...AGAIN, ...END], true],
-  ['nobody writes it again', [...OPEN, ...END], false],
+  ['the value is not written again', [...OPEN, ...END], false],
   ['too late', [...OPEN, ...END, ...AGAIN], false],
 ])('%s', (_, steps, linearizable) => {
   const all = events(steps);

@@ -1,26 +1,27 @@
 /**
- * The zones algorithm (`zones.ts`) while operations are recorded, with memory only for values that are in use or can
- * still be seen.
+ * The online variant of the zones algorithm (`zones.ts`). It keeps only the values that are in use or can still be
+ * observed.
  *
- * *Inside a block*: an earlier part of the chain of values must be called before any later part returns. So a call is
- * a violation if and only if a later part has already returned (the value is `passed`). A return is a violation if
- * and only if the chain up to it does not begin with a writer that was called.
+ * *Within a block*: an earlier element of a chain of values must be invoked before any later element returns. An
+ * invocation is therefore a violation if and only if a later element has already returned (the value is `passed`). A
+ * return is a violation if and only if the chain leading to it does not start with a writer that has been invoked.
  *
  * *Between blocks*: P and Q conflict if and only if F(P) < S(Q) and F(Q) < S(P), where F is the earliest return and S
- * the latest call of a block. F is known once an operation of the block has returned; S grows with calls. The last of
- * these four events is always an S, so conflicts arise at calls: a call in P, where F(P) is known, is a conflict if
- * and only if another block with known F has S > F(P). The two largest S of different blocks are enough to tell.
+ * the latest invocation in a block. F is known once an operation in the block has returned, and S grows with each
+ * invocation. The last of these four events is always an S, so conflicts arise at invocations. An invocation in P, once
+ * F(P) is known, is a conflict if and only if another block with a known F has S > F(P). It suffices to track the two
+ * largest S of different blocks.
  *
- * *Forgetting*: a value can be forgotten if no open operation reads or writes it, and every later call that did would
- * be a violation anyway. That is so if it is passed, or if its block is *closed* (F(P) < S of another block with
- * known F). A later read of a forgotten value finds no writer, which is a violation too. If a forgotten value is
- * written again it counts as a new one, since no later read can mean the old one. Writers with unknown outcome are
- * kept until somebody reads what they wrote.
+ * *Forgetting values*: a value can be forgotten if no open operation accesses it and any later access would be a
+ * violation anyway. That holds if it is passed or if its block is *closed*, meaning that F(P) < S for another block
+ * with a known F. A later read of a forgotten value finds no writer, which is also a violation. A forgotten value that
+ * is written again counts as new, because no later read can refer to the old one. Indeterminate writers are kept until
+ * their value is read.
  *
- * *Reporting late*: what looks wrong may be explained by a second writer of some value, called while an operation is
- * open; then zones do not apply. (This can happen at a return too: the writer of the value that was read may have
- * been forgotten because of a read that is still open, and that read may see the second writer.) So a violation is
- * reported only when all operations that were open at that moment have returned.
+ * *Deferred reporting*: an apparent violation may be explained by a second writer of some value that is invoked while
+ * an operation is open, in which case zones do not apply. This can also happen at a return, if the writer of the value
+ * read was forgotten because of a read that is still open and may observe the second writer. A violation is therefore
+ * reported only after all operations that were open at the time have returned.
  */
 import { within } from '../../base/within.ts';
 import { NEVER } from '../calls.ts';
@@ -30,57 +31,63 @@ import type { Followed } from './translated.ts';
 
 type It = Followed<RegisterOp>;
 
-/** The answer if a value is written twice, since then zones do not apply. */
+/** The result when a value is written twice, in which case zones do not apply. */
 const WRITTEN_TWICE: Following = { unfit: 'a value is written twice' };
 
-/** A value that was written or read and may still be seen. */
+/** A value that was written or read and may still be observed. */
 interface Place {
   readonly value: Plain;
-  /** Absent: its writer has unknown outcome, and nobody has read it. */
+  /** The value's block. It is undefined while its writer is indeterminate and it has not been read. */
   block: Block | undefined;
-  /** `written`: a writer was called. `perhaps`: that writer has unknown outcome and may not have happened. */
+  /**
+   * `written` means that a writer has been invoked, and `indeterminate` is set if that writer may not have taken
+   * effect.
+   */
   written: boolean;
   perhaps: Perhaps | undefined;
-  /** Number of open operations that read or write it. */
+  /** The number of open operations that read or write the value. */
   open: number;
-  /** One of these has unknown outcome. It ends once a later part of the chain has returned: so it happened. */
+  /**
+   * Whether one of the open operations is indeterminate. It is known to have taken effect once a later element of the
+   * chain returns.
+   */
   held: boolean;
-  /** Has a later part of the chain returned? */
+  /** Whether a later element of the chain has returned. */
   passed: boolean;
-  /** The previous and the next value of the chain. */
+  /** The previous and next values in the chain. */
   before: Place | undefined;
   after: Place | undefined;
 }
 
-/** A writer with unknown outcome: the value that it replaced, if any, and its call. */
+/** An indeterminate writer, with the value that it replaced, if any, and its invocation rank. */
 interface Perhaps {
   readonly from: Plain | undefined;
   readonly call: number;
 }
 
 interface Block {
-  /** The longer block that this one became part of. */
+  /** The block that this one was merged into. */
   into: Block | undefined;
-  /** Does it begin with a writer that was called? */
+  /** Whether the block starts with a writer that has been invoked. */
   rooted: boolean;
-  /** F, the earliest return (`NEVER`: none yet), and S, the latest call. */
+  /** F, the earliest return (or `NEVER`), and S, the latest invocation. */
   first: number;
   last: number;
   closed: boolean;
-  /** Its last value. */
+  /** The last value in the block. */
   tail: Place;
 }
 
 export class OnlineZones implements Online<It> {
   readonly #places = new Map<Plain, Place>();
-  /** Blocks with known F that are not closed, in the order of F. */
+  /** The blocks that have a known F and are not closed, sorted by F. */
   #live: Block[] = [];
-  /** Of the blocks with known F: the one with the largest S, and the one with the next largest. */
+  /** The two blocks with the largest S among those with a known F. */
   #latest: Block | undefined;
   #second: Block | undefined;
-  /** Number of open operations. */
+  /** The number of open operations. */
   #open = 0;
-  /** The rank of the event at which something looked wrong, and how many of the operations open then are still open. */
+  /** The rank of an apparent violation, and how many of the operations that were open at the time are still open. */
   #wrong: { readonly at: number; open: number } | undefined;
 
   constructor(initial: RegisterOp['a']) {
@@ -106,7 +113,7 @@ export class OnlineZones implements Online<It> {
     return this.#wrong.open === 0 ? 'violated' : 'fine';
   }
 
-  /** Holds back a violation at rank `at` until all operations that are open now have returned. */
+  /** Defers a violation at rank `at` until all currently open operations have returned. */
   #notTooSoon(following: Following, at: number): Following {
     if (following !== 'violated' || this.#open === 0) return following;
     this.#wrong = { at, open: this.#open };
@@ -133,7 +140,7 @@ export class OnlineZones implements Online<It> {
         if (lost) return this.#perhaps(plainValue(op.b), value, call);
         return this.#exchange(this.#place(value), this.#place(plainValue(op.b)), call);
       default:
-        return { unfit: 'a failed cas says only what was not there' };
+        return { unfit: 'a failed cas only reveals which value was not present' };
     }
   }
 
@@ -184,7 +191,7 @@ export class OnlineZones implements Online<It> {
     return this.#replace(from, made, call) ? this.#use(from, call) : 'violated';
   }
 
-  /** A writer with unknown outcome matters only if somebody reads its value, perhaps already now. */
+  /** Records an indeterminate writer, which matters only if its value is or already has been read. */
   #perhaps(value: Plain, from: Plain | undefined, call: number): Following {
     const made = this.#place(value);
     if (made.written) return WRITTEN_TWICE;
@@ -194,14 +201,17 @@ export class OnlineZones implements Online<It> {
     return this.#include(made) ? this.#use(made, call) : 'violated';
   }
 
-  /** Somebody reads the value, so its writer happened, or will be called. False: that is impossible. */
+  /**
+   * Records that the value was observed, so its writer has taken effect or will be invoked. Returns false if that is
+   * impossible.
+   */
   #happened(place: Place): boolean {
     if (place.block !== undefined) return true;
     this.#newBlock(place);
     return place.perhaps === undefined || this.#include(place);
   }
 
-  /** Includes a writer with unknown outcome, which must have happened. */
+  /** Includes an indeterminate writer that must have taken effect. */
   #include(place: Place): boolean {
     const { from, call } = place.perhaps as Perhaps;
     place.perhaps = undefined;
@@ -218,7 +228,7 @@ export class OnlineZones implements Online<It> {
     return true;
   }
 
-  /** Appends the chain of values that begins with `made` to the one that ends with `from`. */
+  /** Appends the chain of values that starts with `written` to the one that ends with `from`. */
   #replace(from: Place, made: Place, call: number): boolean {
     if (from.passed || from.after !== undefined || !this.#happened(from)) return false;
     const front = blockOf(from) as Block;
@@ -232,7 +242,7 @@ export class OnlineZones implements Online<It> {
     return true;
   }
 
-  /** Notes a call at this place, which makes S of its block the largest of all. */
+  /** Records an invocation on this value, which gives its block the largest S. */
   #use(place: Place, call: number): Following {
     const block = blockOf(place) as Block;
     block.last = call;
@@ -243,7 +253,7 @@ export class OnlineZones implements Online<It> {
     return 'fine';
   }
 
-  /** Notes the first return of a block: F is known now. */
+  /** Records the first return in a block, which determines F. */
   #begin(block: Block, ret: number): void {
     block.first = ret;
     this.#live.push(block);
@@ -264,7 +274,10 @@ export class OnlineZones implements Online<It> {
     } else if (this.#second === undefined || block.last > this.#second.last) this.#second = block;
   }
 
-  /** Closes all blocks that can be closed: those with the smallest F, except perhaps the one with the largest S. */
+  /**
+   * Closes every block that can be closed. These are the ones with the smallest F, except possibly the one with the
+   * largest S.
+   */
   #close(): void {
     for (let i = 0; i < this.#live.length;) {
       const block = this.#live[i] as Block;
@@ -313,7 +326,7 @@ export class OnlineZones implements Online<It> {
   }
 }
 
-/** The block of a value. Blocks that were joined lead to the one that they are part of. */
+/** Returns the block of a value, following merges. */
 function blockOf(place: Place): Block | undefined {
   let { block } = place;
   while (block?.into !== undefined) block = place.block = block.into;

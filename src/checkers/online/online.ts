@@ -1,33 +1,32 @@
 /**
- * The interface of checkers that follow the operations of one object while they are recorded. Their memory is bounded
- * by the open operations and those of unknown outcome. There is one file for each algorithm; `ladders.ts` says which
- * of them follow which object.
+ * The interface for checkers that follow the operations on one object while they are being recorded. Their memory is
+ * bounded by the open and indeterminate operations. `fallback-chains.ts` assigns them to kinds of objects.
  */
 import type { Value } from '../../base/operation.ts';
 import type { Call } from '../calls.ts';
 import type { Unfit } from '../columns.ts';
 
 /**
- * `fine`: no violation so far. `violated`: there is no order, whatever follows. `unfit`: the checker cannot follow
- * this object (any further), and why.
+ * `fine` means no violation so far, and `violated` means that no continuation is linearizable. The third form gives the
+ * reason why the checker cannot continue with this object.
  */
 export type Following = 'fine' | 'violated' | Unfit;
 
-/** `C`: the calls, or another form of them. */
+/** `C` is the representation of a call. */
 export interface Online<C = Call> {
   /**
-   * Calls and returns come together in the order of their ranks. At its call the outcome of an operation is already
-   * known. Operations with unknown outcome have no return.
+   * Invocations and returns arrive in rank order, and an operation's outcome is already known at its invocation.
+   * Indeterminate operations have no return.
    *
-   * A violation refers to the events so far; operations that have not returned yet count as crashed.
+   * A violation applies to the events so far, treating operations that have not returned as crashed.
    */
   called(call: C): Following;
   returned(call: C): Following;
-  /** Says that no event is expected for a while, so that memory can be freed. */
+  /** Signals that no events are expected for a while, so that memory can be freed. */
   rest?(): void;
 }
 
-/** The form of a value for comparing and looking up: equal for equal values, different for different ones. */
+/** A primitive form of a value for comparisons and lookups. Two values are equal if and only if their forms are. */
 export type Plain = string | number | boolean | null;
 
 export function plainValue(value: Value): Plain {

@@ -1,4 +1,4 @@
-/** Numbers for the values and operations of a register, for the online search. */
+/** Numbers the values and operations of a register for the online search. */
 import { within } from '../../base/within.ts';
 import { CAS, type RegisterOp } from '../columns.ts';
 import { RegisterMoves } from '../linearizability/frontier/register-moves.ts';
@@ -6,7 +6,7 @@ import { type Plain, plainValue } from './online.ts';
 import type { Vocabulary } from './vocabulary.ts';
 
 export class RegisterVocabulary implements Vocabulary<RegisterOp> {
-  /** Later operations are not known, so no value is ever dead. */
+  /** Future operations are unknown, so no value is ever dead. */
   readonly moves: RegisterMoves;
   readonly #values = new Map<Plain, number>();
   readonly #names: Plain[] = [];

@@ -1,14 +1,14 @@
 /**
- * Passes on the events of one key in their order, as soon as the outcome of each operation is known. So events after
- * the call of an open operation wait until it ends, and the longest operation bounds how many wait.
+ * Forwards the events of one key in order, as soon as the outcome of each operation is known. Events after the
+ * invocation of an open operation are buffered until it completes, so the longest operation bounds the buffer.
  */
 import type { HistoryEvent } from '../../history/event.ts';
 import { type Call, NEVER, type RecordedCall } from '../calls.ts';
 
-/** Receives the events. `call` is complete: its end, if it has one, and its ranks are known. */
+/** Receives the events. The completion and ranks of `call` are already final. */
 export interface SettledSink {
   called(call: Call): void;
-  /** Not called for operations with unknown outcome. */
+  /** This is not called for indeterminate operations. */
   returned(call: Call): void;
 }
 
@@ -19,7 +19,7 @@ interface Waiting {
 
 export class SettledEvents {
   readonly #sink: SettledSink;
-  /** Events that were not passed on yet, from index `#head` on. */
+  /** The events that have not been forwarded yet, starting at index `#head`. */
   #waiting: Waiting[] = [];
   #head = 0;
   #rank = 0;
@@ -47,7 +47,7 @@ export class SettledEvents {
     this.#handOn(false);
   }
 
-  /** Says that the history has ended: open operations have unknown outcome. */
+  /** Signals the end of the history, which makes all open operations indeterminate. */
   finish(): void {
     this.#handOn(true);
   }

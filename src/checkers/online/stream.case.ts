@@ -1,7 +1,4 @@
-/**
- * Histories as long as one likes, really run on an object, an event at a time; and if asked for, one
- * answer in them that is wrong.
- */
+/** Streams histories of any length by running operations on a real object, optionally with one wrong result. */
 import type { Op, Outcome, Value } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import type { HistoryEvent } from '../../history/event.ts';
@@ -11,11 +8,11 @@ export interface Stream {
   readonly family: Family;
   readonly operations: number;
   readonly clients: number;
-  /** Of a thousand operations: those that never return; one of two takes effect. */
+  /** The number of operations per thousand that never return. Half of them take effect. */
   readonly lost?: number;
-  /** Operations of a key before the next one. */
+  /** The number of operations on a key before moving to the next. */
   readonly perKey?: number;
-  /** From this operation on the first answer that can be wrong is the one that was right long before. */
+  /** The index after which the first eligible operation returns a stale result. */
   readonly staleFrom?: number;
 }
 
@@ -25,7 +22,7 @@ interface Client {
   outcome: Outcome | undefined;
 }
 
-/** Operations after which a state is over for everybody. */
+/** The number of operations after which a state is stale for all clients. */
 const LONG = 40;
 
 export function* stream(r: Random, shape: Stream): Generator<HistoryEvent> {
@@ -65,7 +62,7 @@ class Run {
     return this.#clients.every(({ op }) => op === undefined);
   }
 
-  /** One client goes one step on. */
+  /** Advances one client by one step. */
   *step(): Iterable<HistoryEvent> {
     const client = this.#r.pick(this.#clients);
     const { op, outcome } = client;
@@ -80,7 +77,7 @@ class Run {
     }
   }
 
-  /** A new key begins when all is over on the old one: it is another object. */
+  /** A new key is a different object, so it starts only after all operations on the old one have completed. */
   #mayBegin(): boolean {
     const { operations, perKey = operations, family } = this.#o;
     if (this.#started >= operations) return false;

@@ -1,18 +1,18 @@
-/** Follows the calls of an object with a checker that takes them in another form. */
+/** Adapts a checker that expects a different representation of calls. */
 import type { Value } from '../../base/operation.ts';
 import { type Call, NEVER, isCertain, isUnknown } from '../calls.ts';
 import { CAS, READ, type RegisterOp, type Unfit, isUnfit, registerOp } from '../columns.ts';
 import { type Following, type Online, plainValue } from './online.ts';
 
-/** An operation that is being followed. */
+/** An operation that an online checker is tracking. */
 export interface Followed<T> {
   readonly op: T;
-  /** Ranks among the events of the object. `ret` is NEVER if the outcome is unknown. */
+  /** The ranks among the object's events. `ret` is NEVER for an indeterminate operation. */
   readonly call: number;
   readonly ret: number;
 }
 
-/** Undefined: the call has no effect and shows nothing. */
+/** Translates a call, or returns undefined if it neither has an effect nor observes anything. */
 type Translate<T> = (call: Call) => T | Unfit | undefined;
 
 export class Translated<T extends object> implements Online {
@@ -46,12 +46,12 @@ export class Translated<T extends object> implements Online {
   }
 }
 
-/** The call as it is, unless it failed without telling what it saw. */
+/** Returns the call unchanged, or undefined if it failed without reporting a value. */
 export function telling(call: Call): Call | undefined {
   return isCertain(call) || isUnknown(call) ? call : undefined;
 }
 
-/** Calls of a register as reads, writes and replacements. `nullIsZero`: absent and 0 are one value. */
+/** Translates register calls to reads, writes and replacements. `nullIsZero` equates absent and 0. */
 export function asRegister(nullIsZero: boolean): Translate<RegisterOp> {
   const plain = (value: Value): Value => (value === null && nullIsZero ? 0 : value);
   return (call) => {
@@ -59,7 +59,7 @@ export function asRegister(nullIsZero: boolean): Translate<RegisterOp> {
     if (op === undefined || isUnfit(op)) return op;
     const [a, b] = [plain(op.a), plain(op.b)];
     if (op.f !== CAS || plainValue(a) !== plainValue(b)) return { f: op.f, a, b };
-    // Replacing a value by itself changes nothing: it is a read, or nothing if its outcome is unknown.
+    // Replacing a value with itself is equivalent to a read, and can be dropped if it is indeterminate.
     return call.ret === NEVER ? undefined : { f: READ, a, b };
   };
 }

@@ -1,21 +1,24 @@
 /**
- * Numbers for the states of an object and the kinds of its operations, as the online search uses them. They are given
- * out as states and kinds are met. If there are too many, a new vocabulary numbers only those that are still in use.
+ * Numbers the states of an object and the kinds of its operations for the online search, in order of first appearance.
+ * When there are too many, a new vocabulary renumbers only those still in use.
  */
 import type { Moves } from '../linearizability/frontier/task.ts';
 
 export interface Vocabulary<T> {
-  /** The object's moves, with room for `moves.kinds` kinds. */
+  /** The object's transitions, with capacity for `moves.kinds` kinds. */
   readonly moves: Moves;
-  /** Number of states that have a number. */
+  /** The number of states that have been numbered. */
   readonly size: number;
-  /** The number of an operation's kind; undefined: there is no room for another kind. */
+  /** Returns the number of an operation's kind, or undefined if the capacity is exhausted. */
   kind(op: T): number | undefined;
-  /** Can an operation with unknown outcome be left out, since it never changes the state? */
+  /** Returns whether an indeterminate operation can be dropped because it never changes the state. */
   isIdle(op: T): boolean;
-  /** An empty vocabulary of the same object, with room for this many kinds. */
+  /** Returns an empty vocabulary for the same object, with the given capacity for kinds. */
   renewed(kinds: number): Vocabulary<T>;
-  /** The state with a number, and the number of a state (also of one from another vocabulary of the object). */
+  /**
+   * `state` and `number` convert between states and their numbers. `number` also accepts states from another vocabulary
+   * for the same object.
+   */
   state(number: number): unknown;
   number(state: unknown): number;
 }

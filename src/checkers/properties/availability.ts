@@ -1,6 +1,6 @@
 /**
- * Availability and latency as numbers, without a judgement: the share of operations that succeeded, the longest time
- * without a success, and how long successes took. Unknown only if nothing succeeded.
+ * Reports availability and latency metrics without a pass/fail criterion: the success rate, the longest time without a
+ * success, and the latency of successful operations. The verdict is unknown only if nothing succeeded.
  */
 import { type Call, isOk } from '../calls.ts';
 import { quantile } from './quantile.ts';
@@ -10,8 +10,8 @@ const MS = 1e6;
 
 export const availability: Property = {
   name: 'availability',
-  demands: 'numbers only: the part that succeeded, the longest gap, latencies',
-  wants: 'It wants operations that succeeded.',
+  demands: 'metrics only: success rate, longest outage, latencies',
+  wants: 'It requires successful operations.',
 
   judge({ all }) {
     const done = all.filter(isOk);
@@ -33,7 +33,7 @@ export const availability: Property = {
   },
 };
 
-/** The longest time without a success, in milliseconds, from the first invocation to the last event. */
+/** Returns the longest time without a success between the first invocation and the last event, in milliseconds. */
 function longestGap(all: readonly Call[]): number {
   const [first] = all;
   if (first === undefined) return 0;

@@ -1,9 +1,9 @@
 /**
- * Accounts between which money moves (Jepsen's `bank`): every read of all accounts shows the same total, and no
- * account is below zero. A read is a list of balances, or of `[account, balance]`.
+ * Jepsen's `bank` checker for transfers between accounts. Every read of all accounts must have the same total and no
+ * negative balance. A read is a list of balances or of `[account, balance]` pairs.
  *
- * The header may give `total`, `accounts` and `negativeBalances`. Otherwise total and accounts are those of the first
- * read, and negative balances are not allowed.
+ * The header may specify `total`, `accounts` and `negativeBalances`. Otherwise, the total and accounts are taken from
+ * the first read, and negative balances are forbidden.
  */
 import type { Value } from '../../base/operation.ts';
 import type { HistoryHeader } from '../../history/event.ts';
@@ -15,9 +15,9 @@ type Balances = ReadonlyMap<number | string, number>;
 
 export const bank: Property = {
   name: 'bank',
-  demands: 'every read of all accounts shows the same total, and none below zero',
+  demands: 'every read of all accounts has the same total and no negative balance',
   wants:
-    'It wants reads of all accounts: a list of balances, or of [account, balance]; and transfers.',
+    'It requires transfers, and reads of all accounts as a list of balances or of [account, balance] pairs.',
 
   judge(calls) {
     const reads = readsIn(calls);
@@ -25,7 +25,7 @@ export const bank: Property = {
     let wanted: Wanted | undefined;
     for (const read of reads) {
       const held = balancesOf(read);
-      if (held === undefined) return cannotJudge(`${said(read)} did not answer with balances.`);
+      if (held === undefined) return cannotJudge(`${said(read)} did not return balances.`);
       wanted ??= wantedBy(calls.header, held);
       anomalies.push(...wrongIn(calls, [reads[0] as Call, read], held, wanted));
     }
@@ -38,20 +38,20 @@ export const bank: Property = {
       negative: count('negative-balance'),
       wrongAccounts: count('wrong-accounts'),
     };
-    // If no money moved, all reads would be equal in any system.
+    // Without any transfer, even a broken system would return equal reads.
     const observed = transfers.length === 0 && anomalies.length === 0 ? 0 : reads.length;
     return { observed, keys: 1, anomalies, figures };
   },
 
   verify({ calls: { header }, anomaly: { type }, first, last }) {
     const [began, held] = [balancesOf(first), balancesOf(last)];
-    if (began === undefined || held === undefined) return 'it names no read of balances';
+    if (began === undefined || held === undefined) return 'it does not refer to a read of balances';
     const { total, accounts } = wantedBy(header, began);
     switch (type) {
       case 'negative-balance':
-        return [...held.values()].some((b) => b < 0) ? undefined : 'no balance is below zero';
+        return [...held.values()].some((b) => b < 0) ? undefined : 'no balance is negative';
       case 'wrong-total':
-        return sumOf(held) === total ? 'the total is right' : undefined;
+        return sumOf(held) === total ? 'the total is correct' : undefined;
       default:
         return held.size === accounts.length && accounts.every((account) => held.has(account))
           ? 'the accounts are the same'
@@ -76,13 +76,13 @@ function readsIn({ all }: Calls): Call[] {
   return all.filter((call) => call.invoke.f === 'read' && isOk(call));
 }
 
-/** What every read must show. */
+/** The total and accounts that every read must have. */
 interface Wanted {
   readonly total: number;
   readonly accounts: readonly (number | string)[];
 }
 
-/** By the header, or by the first read. */
+/** Takes the expected values from the header, or else from the first read. */
 function wantedBy({ total, accounts }: HistoryHeader, began: Balances): Wanted {
   return {
     total: typeof total === 'number' ? total : sumOf(began),
@@ -100,15 +100,17 @@ function wrongIn(
   const at = (type: string, why: string, ...more: Call[]): Anomaly =>
     anomalyOf(type, `${said(read)} ${why}`, [...more, read], { total: sum });
   if (held.size !== accounts.length || accounts.some((account) => !held.has(account))) {
-    const why = `shows the accounts ${[...held.keys()].join(', ')}, not ${accounts.join(', ')}.`;
+    const why = `returned the accounts ${[...held.keys()].join(', ')}, not ${accounts.join(', ')}.`;
     return [at('wrong-accounts', why, first)];
   }
   const found: Anomaly[] = [];
   if (sum !== total)
-    found.push(at('wrong-total', `shows a total of ${sum} instead of ${total}.`, first));
+    found.push(at('wrong-total', `returned a total of ${sum} instead of ${total}.`, first));
   const negative = [...held].find(([, balance]) => balance < 0);
   if (negative !== undefined && header['negativeBalances'] !== true)
-    found.push(at('negative-balance', `shows account ${negative[0]} with ${negative[1]}.`));
+    found.push(
+      at('negative-balance', `returned a balance of ${negative[1]} for account ${negative[0]}.`),
+    );
   return found;
 }
 
@@ -118,7 +120,7 @@ function sumOf(balances: Balances): number {
   return sum;
 }
 
-/** Balances by account; undefined: the call shows something else. */
+/** Returns the balances by account, or undefined if the result has a different shape. */
 function balancesOf(call: Call): Balances | undefined {
   const value = call.end?.value;
   if (!Array.isArray(value) || value.length === 0) return undefined;

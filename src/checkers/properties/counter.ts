@@ -1,8 +1,8 @@
 /**
- * A counter with bounds (Jepsen's `counter`, with decrements). A read must lie between what had surely been added
- * when it began and what can have been added when it ended; for negative additions the two bounds change places. An
- * addition that answers with the sum counts as a read too. This check is necessary, not sufficient: linearizability
- * demands more, but this one takes O(n log n) at any concurrency.
+ * Jepsen's `counter` checker, extended to decrements. A read must lie between the sum of the adds that definitely took
+ * effect before it began and the sum of those that may have taken effect before it completed. The bounds are swapped
+ * for negative adds, and an add that returns the sum also counts as a read. This is weaker than linearizability, but
+ * takes O(n log n) at any concurrency.
  */
 import { firstWhere } from '../../base/first-where.ts';
 import type { Anomaly } from '../verdict.ts';
@@ -16,8 +16,8 @@ interface Bounds {
 
 export const counter: Property = {
   name: 'counter',
-  demands: 'every value lies between what must and what can have been added by then',
-  wants: 'It wants additions of numbers (add), and reads or answers with the sum.',
+  demands: 'every value lies between the adds that must and those that may have taken effect',
+  wants: 'It requires numeric adds, and either reads or adds that return the sum.',
 
   judge(calls) {
     const anomalies: Anomaly[] = [];
@@ -25,9 +25,9 @@ export const counter: Property = {
     const count = { adds: 0, observations: 0, outOfBounds: 0, widest: 0 };
     const odd = calls.all.find((call) => !fits(call));
     if (odd !== undefined)
-      return cannotJudge(`${said(odd)} is neither a read nor an addition of a whole number.`);
+      return cannotJudge(`${said(odd)} is neither a read nor an add of an integer.`);
     const initial = initialOf(calls);
-    if (initial === undefined) return cannotJudge('The initial value is no number.');
+    if (initial === undefined) return cannotJudge('The initial value is not a number.');
     for (const own of keys.values()) {
       const sums = new Sums(own.filter(({ invoke }) => invoke.f === 'add'));
       for (const call of own) {
@@ -85,22 +85,26 @@ function fits({ invoke: { f, value } }: Call): boolean {
   return f === 'read' || (f === 'add' && Number.isSafeInteger(value));
 }
 
-/** The number that a call was answered with; undefined: it shows nothing. */
-function sawOf(call: Call): number | 'no number' | undefined {
+/** Returns the number that a call observed, if any. */
+function sawOf(call: Call): number | 'a non-numeric value' | undefined {
   if (!isOk(call)) return undefined;
   const { value, result } = call.end as NonNullable<Call['end']>;
   const saw = call.invoke.f === 'read' ? value : call.invoke.f === 'add' ? result : undefined;
   if (saw === undefined) return undefined;
   if (saw === null && call.invoke.f === 'read') return 0;
-  return typeof saw === 'number' ? saw : 'no number';
+  return typeof saw === 'number' ? saw : 'a non-numeric value';
 }
 
-function outside(call: Call, saw: number | 'no number', { lower, upper }: Bounds): Anomaly {
-  const why = `${said(call)} was answered with ${saw}. What was acknowledged before it and what may have happened until it ended allow ${lower === upper ? lower : `${lower} to ${upper}`}.`;
+function outside(
+  call: Call,
+  saw: number | 'a non-numeric value',
+  { lower, upper }: Bounds,
+): Anomaly {
+  const why = `${said(call)} returned ${saw}, but the acknowledged and concurrent adds allow only ${lower === upper ? lower : `${lower} to ${upper}`}.`;
   return keyAnomaly('out-of-bounds', why, [call], { lower, upper });
 }
 
-/** Finds sums of additions up to a rank in O(log n). */
+/** Computes the sum of the adds up to a rank in O(log n). */
 class Sums {
   readonly #mustUp: Prefix;
   readonly #mustDown: Prefix;
@@ -118,8 +122,7 @@ class Sums {
   }
 
   bounds(call: Call, initial: number): Bounds {
-    // An addition that answers with the sum is part of its own answer, though `#canUp` or `#canDown` counts
-    // it too.
+    // An add that returns the sum always includes itself, so remove it from `#canUp` or `#canDown`.
     const own = call.invoke.f === 'add' ? (call.invoke.value as number) : 0;
     const must = initial + own;
     return {
@@ -142,7 +145,7 @@ class Prefix {
       this.#sums.push((this.#sums.at(-1) as number) + (invoke.value as number));
   }
 
-  /** The sum of all additions below the rank. */
+  /** Returns the sum of all adds before the rank. */
   before(rank: number): number {
     const ranks = this.#ranks;
     return this.#sums[firstWhere(ranks.length, (i) => (ranks[i] as number) >= rank)] as number;

@@ -1,4 +1,4 @@
-/** Whoever is asked answers with what was asked (Maelstrom's `echo`). No answer at all is a wrong one, too. */
+/** Maelstrom's `echo` checker. Every response must equal its request, and a missing response is also an error. */
 import type { Value } from '../../base/operation.ts';
 import { type Call, idOf, isOk, said } from '../calls.ts';
 import { asList } from '../models/append-list.ts';
@@ -6,22 +6,18 @@ import { type Property, answering, anomalyOf, cannotJudge } from './property.ts'
 
 export const echo: Property = {
   name: 'echo',
-  demands: 'every answer is what was asked',
-  wants: 'It wants operations echo that are answered.',
+  demands: 'every response equals its request',
+  wants: 'It requires completed echo operations.',
 
   judge({ all }) {
     const odd = all.find(({ invoke }) => invoke.f !== 'echo');
-    if (odd !== undefined) return cannotJudge(`${said(odd)} is no echo.`);
+    if (odd !== undefined) return cannotJudge(`${said(odd)} is not an echo operation.`);
     const ended = all.filter(({ end }) => end !== undefined);
     const wrong = ended.filter((call) => !isEcho(call));
     const anomalies = wrong.map((call) =>
       isOk(call)
-        ? anomalyOf(
-            'wrong-echo',
-            `${said(call)} was answered with ${JSON.stringify(heard(call))}.`,
-            [call],
-          )
-        : anomalyOf('no-echo', `${said(call)} was not answered${because(call)}.`, [call]),
+        ? anomalyOf('wrong-echo', `${said(call)} returned ${JSON.stringify(heard(call))}.`, [call])
+        : anomalyOf('no-echo', `${said(call)} received no response${because(call)}.`, [call]),
     );
     const answered = ended.filter(isOk).length;
     return {
@@ -35,7 +31,7 @@ export const echo: Property = {
   verify({ first: { invoke, end } }) {
     const [asked, answer] = [invoke.value, end?.value].map((x) => JSON.stringify(x ?? null));
     const isSame = answer === asked || answer?.includes(`["echo",${asked}]`) === true;
-    return end?.type === 'ok' && isSame ? 'the answer is what was asked' : undefined;
+    return end?.type === 'ok' && isSame ? 'the response equals the request' : undefined;
   },
 
   plants(calls) {
@@ -48,7 +44,7 @@ function isEcho(call: Call): boolean {
   return isOk(call) && idOf(heard(call)) === idOf(call.invoke.value);
 }
 
-/** Maelstrom records the whole message that came back, with its fields in pairs. */
+/** Extracts the echoed value. Maelstrom records the whole response message as a list of field pairs. */
 function heard({ end }: Call): Value {
   const value = end?.value ?? null;
   const field = asList(value)?.find(

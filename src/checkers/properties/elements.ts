@@ -1,4 +1,4 @@
-/** Shared by the two checkers of sets: the elements that clients added, and reads of the whole set. */
+/** The added elements and whole-set reads that the two set checkers share. */
 import type { Value } from '../../base/operation.ts';
 import { within } from '../../base/within.ts';
 import { type Call, byKey, idOf, isFailed, isOk, said } from '../calls.ts';
@@ -9,40 +9,40 @@ import { type Calls, type Evidence, answering, keyAnomaly } from './property.ts'
 /** One element of one set. */
 export interface Element {
   readonly value: Value;
-  /** Additions that may have happened. */
+  /** The adds that may have taken effect. */
   readonly added: readonly Call[];
-  /** The addition that was acknowledged first. */
+  /** The add that was acknowledged first. */
   readonly acked: Call | undefined;
 }
 
 export interface SetRead {
   readonly call: Call;
   readonly elements: readonly Value[];
-  /** How often each element is in it. */
+  /** The number of occurrences of each element in the read. */
   readonly times: ReadonlyMap<number | string, number>;
 }
 
 export interface ReadSet {
   readonly elements: ReadonlyMap<number | string, Element>;
-  /** Completed reads, in the order of their calls. */
+  /** The successful reads, in invocation order. */
   readonly reads: readonly SetRead[];
 }
 
-/** Operations that add an element to a set. */
+/** The operations that add an element to a set. */
 const ADDS: ReadonlySet<string> = new Set(['add', 'append']);
 
-/** The sets of a history, one for each key, or a sentence on why it has none. */
+/** Returns one set per key, or a sentence that explains why the history is not of sets. */
 export function readSets({ all }: Calls): readonly ReadSet[] | string {
   const sets: ReadSet[] = [];
   for (const calls of byKey(all).values()) {
     const odd = calls.find(({ invoke: { f } }) => f !== 'read' && !ADDS.has(f));
     if (odd !== undefined)
-      return `${said(odd)} is neither a read nor an addition: elements may have gone again.`;
+      return `${said(odd)} is neither a read nor an add, so elements may have been removed.`;
     const reads: SetRead[] = [];
     for (const call of calls) {
       if (call.invoke.f !== 'read' || !isOk(call)) continue;
       const elements = asList(call.end?.value);
-      if (elements === undefined) return `${said(call)} did not answer with a list of elements.`;
+      if (elements === undefined) return `${said(call)} did not return a list of elements.`;
       reads.push({ call, elements, times: timesOf(elements) });
     }
     sets.push({ elements: elementsOf(calls), reads });
@@ -50,7 +50,7 @@ export function readSets({ all }: Calls): readonly ReadSet[] | string {
   return sets;
 }
 
-/** Does the answer of a read hold the element? */
+/** Returns whether the result of a read contains the element. */
 export function shows(read: Call, element: Value | undefined): boolean {
   const id = idOf(element);
   return asList(read.end?.value)?.some((each) => idOf(each) === id) === true;
@@ -74,27 +74,30 @@ function elementsOf(calls: readonly Call[]): Map<number | string, Element> {
   return elements as Map<number | string, Element>;
 }
 
-/** Anomalies for elements of a read that nobody had added by then, or that it shows more often than they were added. */
+/** Reports the elements of a read that had not been added yet, or that occur more often than they were added. */
 export function strangers({ elements }: ReadSet, read: SetRead): Anomaly[] {
   const anomalies: Anomaly[] = [];
   for (const [id, times] of read.times) {
     const added = (elements.get(id)?.added ?? []).filter(({ call }) => call < read.call.ret);
     if (times <= added.length) continue;
     const element = (typeof id === 'number' ? id : JSON.parse(id)) as Value;
-    const seen = `${said(read.call)} shows ${JSON.stringify(element)}`;
+    const seen = `${said(read.call)} contains ${JSON.stringify(element)}`;
     const [type, why] =
       added.length === 0
-        ? ['unexpected', `${seen}, which nobody had added, or whose addition failed.`]
+        ? ['unexpected', `${seen}, which was never added or whose add failed.`]
         : [
             'duplicate',
-            `${seen} ${times} times; it was added ${added.length === 1 ? 'once' : `${added.length} times`}.`,
+            `${seen} ${times} times, but it was added ${added.length === 1 ? 'once' : `${added.length} times`}.`,
           ];
     anomalies.push(keyAnomaly(type, why, [...added.slice(0, 1), read.call], { element }));
   }
   return anomalies;
 }
 
-/** A copy in which a read lacks a `wanted` element that was acknowledged before it; undefined: it shows none. */
+/**
+ * Returns a copy in which a read lacks a previously acknowledged element that satisfies `eligible`, or undefined if
+ * there is none.
+ */
 export function losing(
   calls: Calls,
   { elements }: ReadSet,
@@ -109,7 +112,9 @@ export function losing(
   return answering(calls, read.call, { value: read.elements.filter((e) => idOf(e) !== lost) });
 }
 
-/** Verifies `unexpected` and `duplicate`: the read shows the element more often than it was added. */
+/**
+ * Verifies `unexpected` and `duplicate` anomalies, in which a read contains an element more often than it was added.
+ */
 export function verifyStranger({ calls, anomaly, last: read }: Evidence): string | undefined {
   const same = (value: Value): boolean =>
     JSON.stringify(value) === JSON.stringify(anomaly.detail?.['element']);
@@ -124,5 +129,5 @@ export function verifyStranger({ calls, anomaly, last: read }: Evidence): string
   ).length;
   return times > added
     ? undefined
-    : `the read shows it ${times} times, it was added ${added} times`;
+    : `the read contains it ${times} times, and it was added ${added} times`;
 }

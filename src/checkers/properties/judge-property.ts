@@ -1,13 +1,16 @@
-/** The verdict of a property. Anomalies are verified again; a pass needs observations, and planted violations found. */
+/**
+ * Builds the verdict for a property. Anomalies are verified independently, and a pass requires observations and a
+ * successful self-check.
+ */
 import type { History } from '../../history/event.ts';
 import { pairCalls } from '../calls.ts';
 import type { Anomaly, Judged, Verdict } from '../verdict.ts';
 import type { Calls, Property } from './property.ts';
 
-/** Only this many anomalies are verified and reported; the figures count all of them. */
+/** The maximum number of anomalies to verify and report. The metrics count all of them. */
 const REPORTED_MAX = 20;
 
-/** Judges a property. Does not throw for a history that a reader accepted, else `MalformedHistory`. */
+/** Checks a property. Throws `MalformedHistory` only for histories that a reader would have rejected. */
 export function judgeProperty(
   history: History,
   property: Property,
@@ -31,7 +34,7 @@ export function judgeProperty(
     if (wrong !== undefined)
       return unknown(
         'crashed-check',
-        `the evidence does not hold: ${wrong}. This is a bug in the checker.`,
+        `the evidence failed verification: ${wrong}. This is a bug in the checker.`,
       );
     return { ...judged(false), valid: false, anomalies };
   }
@@ -39,7 +42,7 @@ export function judgeProperty(
   if (found.observed === 0)
     return unknown(
       'nothing-to-check',
-      `nothing was observed that could have been wrong. ${property.wants}`,
+      `nothing was observed that could violate this property. ${property.wants}`,
     );
   if (property.plants === undefined || verdictOnly) return { ...judged(true), valid: true };
   const planted = property.plants(calls);
@@ -47,7 +50,7 @@ export function judgeProperty(
   if (seen < planted.length)
     return unknown(
       'crashed-check',
-      `of ${planted.length} planted violations only ${seen} were found. This is a bug in the checker.`,
+      `the self-check detected only ${seen} of ${planted.length} injected violations. This is a bug in the checker.`,
     );
   return {
     ...judged(true),
@@ -56,12 +59,12 @@ export function judgeProperty(
   };
 }
 
-/** The history in the form that properties use. Throws `MalformedHistory`. */
+/** Converts a history to the form that properties use. Throws `MalformedHistory` if its events cannot be paired. */
 export function callsOf({ header, events }: History): Calls {
   return { header, all: pairCalls(events, () => undefined)[0]?.calls ?? [] };
 }
 
-/** What is wrong with the evidence; undefined: it holds. */
+/** Describes what is wrong with the evidence, or returns undefined if it holds. */
 function wrongWith(property: Property, calls: Calls, anomaly: Anomaly): string | undefined {
   const { type, operations } = anomaly;
   const ops = operations.flatMap(
@@ -70,7 +73,7 @@ function wrongWith(property: Property, calls: Calls, anomaly: Anomaly): string |
   const [first, last] = [ops[0], ops.at(-1)];
   if (first === undefined || last === undefined || ops.length < operations.length)
     return `${type}: an operation is not in the history`;
-  if (property.verify === undefined) return `${type}: nothing verifies it`;
+  if (property.verify === undefined) return `${type}: the property has no verifier`;
   const wrong = property.verify({ calls, anomaly, ops, first, last });
   return wrong && `${type}: ${wrong}`;
 }

@@ -6,7 +6,7 @@ const logs = [
   { node: 'n2', lines: ['started'] },
 ];
 
-test('the first match of each node is shown, all are counted', () => {
+test('reports the first match per node and counts all matches', () => {
   expect(judgeLogs(logs, [/panic/g, /started/])).toMatchObject({
     valid: false,
     properties: [{ figures: { nodes: 2, lines: 4, matches: 4 } }],
@@ -18,7 +18,7 @@ test('the first match of each node is shown, all are counted', () => {
   });
 });
 
-test('no match is a pass; nothing to look at is none', () => {
+test('passes without matches, but not without any log lines', () => {
   expect(judgeLogs(logs, [/abort/]).valid).toBe(true);
   expect(judgeLogs([], [/abort/]).valid).toBe('unknown');
   expect(judgeLogs([{ node: 'n1', lines: [] }], [/abort/]).valid).toBe('unknown');

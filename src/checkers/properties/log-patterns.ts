@@ -1,6 +1,6 @@
 /**
- * Finds lines in the logs of nodes that should not be there (Jepsen's `log-file-pattern`). Each line that matches one
- * of the patterns is counted; the first one for each node and pattern is reported as an anomaly.
+ * Finds forbidden lines in node logs, like Jepsen's `log-file-pattern`. All matching lines are counted, and the first
+ * for each node and pattern is reported as an anomaly.
  */
 import type { Anomaly, Verdict } from '../verdict.ts';
 
@@ -9,10 +9,10 @@ export interface NodeLog {
   readonly lines: readonly string[];
 }
 
-/** Anomalies show at most this many characters of a line. */
+/** The maximum number of characters of a line to include in an anomaly. */
 const SHOWN_MAX = 400;
 
-/** Judges the logs. Unknown if no node wrote a line, since then nothing could have matched. */
+/** Checks the logs. The verdict is unknown if they are empty, because nothing could have matched. */
 export function judgeLogs(logs: readonly NodeLog[], patterns: readonly RegExp[]): Verdict {
   const lines = logs.reduce((n, log) => n + log.lines.length, 0);
   const anomalies: Anomaly[] = [];
@@ -26,7 +26,7 @@ export function judgeLogs(logs: readonly NodeLog[], patterns: readonly RegExp[])
       const line = (own[first] as string).slice(0, SHOWN_MAX);
       anomalies.push({
         type: 'log-pattern',
-        why: `The log of ${node} matches ${pattern} ${found.length === 1 ? 'once' : `${found.length} times`}, first in line ${first + 1}: ${line}`,
+        why: `The log of ${node} matches ${pattern} ${found.length === 1 ? 'once' : `${found.length} times`}, first on line ${first + 1}: ${line}`,
         operations: [],
         detail: { node, pattern: String(pattern), line: first + 1, matches: found.length },
       });
@@ -46,6 +46,6 @@ export function judgeLogs(logs: readonly NodeLog[], patterns: readonly RegExp[])
     ...judged('unknown'),
     valid: 'unknown',
     reason: 'nothing-to-check',
-    why: `${name}: there is no line of a node’s log to look at. It wants the folder of a run.`,
+    why: `${name}: there are no node log lines to check. It requires a run directory.`,
   };
 }

@@ -1,9 +1,8 @@
 /**
- * Long fork (Jepsen's `long-fork`): each key is written once, and two reads of the same keys must not see two writes
- * in opposite orders. So what reads of the same keys see must form a chain: sorted by size, each is contained in the
- * next.
+ * Jepsen's `long-fork` checker. Each key is written once, and two reads of the same keys must not observe two writes in
+ * opposite orders. The sets of writes that such reads observe must therefore form a chain under inclusion.
  *
- * Operations are transactions with one `["w", key, value]`, or with several `["r", key, value]`.
+ * Operations are transactions with either one `["w", key, value]` or several `["r", key, value]`.
  */
 import type { Value } from '../../base/operation.ts';
 import { within } from '../../base/within.ts';
@@ -21,8 +20,9 @@ interface Read {
 
 export const longFork: Property = {
   name: 'long-fork',
-  demands: 'no two reads of the same keys see two writes in opposite orders',
-  wants: 'It wants keys that are written once, and transactions that read several of them at once.',
+  demands: 'no two reads of the same keys observe two writes in opposite orders',
+  wants:
+    'It requires keys that are written once, and transactions that read several of them together.',
 
   judge(calls) {
     const written = writesOf(calls);
@@ -66,7 +66,7 @@ export const longFork: Property = {
 
   verify({ calls, anomaly, first, last }) {
     const [a, b] = [readsOf(first), readsOf(last)];
-    if (a === undefined || b === undefined) return 'it names no read';
+    if (a === undefined || b === undefined) return 'it does not refer to a read';
     if (anomaly.type === 'unexpected') {
       const odd = a.some(
         ([, key, value]) =>
@@ -79,7 +79,7 @@ export const longFork: Property = {
               ),
           ),
       );
-      return odd ? undefined : 'everything that it shows was written';
+      return odd ? undefined : 'every value that it read was written';
     }
     const isAhead = (one: readonly Micro[], other: readonly Micro[]): boolean =>
       one.some(
@@ -88,7 +88,7 @@ export const longFork: Property = {
       );
     return isAhead(a, b) && isAhead(b, a)
       ? undefined
-      : 'one of them sees all that the other one sees';
+      : 'one read observes everything that the other does';
   },
 
   plants(calls) {
@@ -112,7 +112,7 @@ export const longFork: Property = {
   },
 };
 
-/** The micro-operations of a call: those of its answer, else those it was invoked with. */
+/** Returns the micro-operations of a call, from its completion if it succeeded and from its invocation otherwise. */
 function micro(call: Call): readonly Micro[] {
   const value = isOk(call) ? call.end?.value : call.invoke.value;
   if (!Array.isArray(value)) return [];
@@ -122,7 +122,7 @@ function micro(call: Call): readonly Micro[] {
     : [];
 }
 
-/** The reads of a call; undefined: it does something else than read at least two keys, each once. */
+/** Returns the reads of a call, or undefined unless it consists only of reads of at least two distinct keys. */
 function readsOf(call: Call): readonly Micro[] | undefined {
   if (!isOk(call)) return undefined;
   const micros = micro(call);
@@ -132,7 +132,10 @@ function readsOf(call: Call): readonly Micro[] | undefined {
     : undefined;
 }
 
-/** Written values by key, from writes that may have happened; a sentence: a key was written twice. */
+/**
+ * Returns the value of each key from the writes that may have taken effect, or an explanation if a key was written
+ * twice.
+ */
 function writesOf({ all }: Calls): ReadonlyMap<Key, Value> | string {
   const written = new Map<Key, Value>();
   for (const call of all) {
@@ -140,24 +143,24 @@ function writesOf({ all }: Calls): ReadonlyMap<Key, Value> | string {
     for (const [f, key, value] of micro(call)) {
       if (f !== 'w') continue;
       if (written.has(idOf(key)) || value === null)
-        return `${said(call)} writes key ${JSON.stringify(key)} once more, or nil: every key must be written once.`;
+        return `${said(call)} writes key ${JSON.stringify(key)} again or writes nil: every key must be written exactly once.`;
       written.set(idOf(key), value);
     }
   }
   return written;
 }
 
-/** Keys whose write only the first of the two reads sees. */
+/** Returns the keys whose writes `a` observes and `b` does not. */
 function only(a: Read, b: Read): Key[] {
   return [...a.seen].filter((key) => !b.seen.has(key));
 }
 
 function fork(a: Read, b: Read): Anomaly {
-  const why = `${said(a.call)} sees the write of ${only(a, b).join(', ')} and not that of ${only(b, a).join(', ')}; ${said(b.call)} sees it the other way round.`;
+  const why = `${said(a.call)} observed the write of ${only(a, b).join(', ')} but not that of ${only(b, a).join(', ')}, and ${said(b.call)} observed the opposite.`;
   return anomalyOf('long-fork', why, [a.call, b.call]);
 }
 
 function unexpected(call: Call, [, key, value]: Micro): Anomaly {
-  const why = `${said(call)} shows ${JSON.stringify(value)} at key ${JSON.stringify(key)}, which nobody wrote there.`;
+  const why = `${said(call)} read ${JSON.stringify(value)} from key ${JSON.stringify(key)}, but that value was never written to it.`;
   return anomalyOf('unexpected', why, [call]);
 }

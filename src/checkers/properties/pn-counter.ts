@@ -1,18 +1,18 @@
 /**
- * A counter that only has to converge (Maelstrom's g-counter and pn-counter). Every final read must be the sum of all
- * acknowledged additions and any selection of those with unknown outcome. Earlier reads are not judged.
+ * An eventually consistent counter, as in Maelstrom's g-counter and pn-counter. Every final read must equal the sum of
+ * all acknowledged adds plus some subset of the indeterminate ones. Earlier reads are not checked.
  */
 import { type Call, byKey, isFailed, isOk, said } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';
 import { type Calls, type Property, answering, cannotJudge, keyAnomaly } from './property.ts';
 
-/** If the possible sums are spread wider than this, a read is only compared with the least and the greatest. */
+/** If the range of possible sums is wider than this, a read is only compared with its bounds. */
 const RANGE_MAX = 1 << 22;
 
 export const pnCounter: Property = {
   name: 'pn-counter',
-  demands: 'every final read is the sum of what was added',
-  wants: 'It wants additions of whole numbers (add), and reads that are marked as final.',
+  demands: 'every final read equals the sum of the adds',
+  wants: 'It requires integer adds and reads that are marked as final.',
 
   judge(calls) {
     const anomalies: Anomaly[] = [];
@@ -22,7 +22,7 @@ export const pnCounter: Property = {
       ({ invoke: { f, value } }) => f !== 'read' && !(f === 'add' && Number.isSafeInteger(value)),
     );
     if (odd !== undefined)
-      return cannotJudge(`${said(odd)} is neither a read nor an addition of a whole number.`);
+      return cannotJudge(`${said(odd)} is neither a read nor an add of an integer.`);
     for (const own of keys.values()) {
       const adds = own.filter(({ invoke }) => invoke.f === 'add');
       const sums = new Sums(adds, initialOf(calls));
@@ -32,16 +32,16 @@ export const pnCounter: Property = {
         if (sums.has(read.end?.value)) continue;
         count.wrong++;
         const { lower, upper } = sums;
-        const why = `${said(read)} at the end was answered with ${JSON.stringify(read.end?.value)}. What was acknowledged, and what may have happened, ${sums.told}.`;
+        const why = `The final ${said(read)} returned ${JSON.stringify(read.end?.value)}, but the acknowledged and indeterminate adds ${sums.told}.`;
         anomalies.push(keyAnomaly('wrong-sum', why, [read], { lower, upper }));
       }
     }
     return { observed: count.finalReads, keys: keys.size, anomalies, figures: count };
   },
 
-  /** Follows the definition: tries all selections one after the other. */
+  /** Applies the definition directly by enumerating the subset sums. */
   verify({ calls, last: read }) {
-    if (!isFinal(read)) return 'it names no final read';
+    if (!isFinal(read)) return 'it does not refer to a final read';
     let sum = initialOf(calls);
     const open: number[] = [];
     for (const { invoke, end } of calls.all) {
@@ -51,7 +51,7 @@ export const pnCounter: Property = {
     }
     const saw = read.end?.value;
     if (typeof saw !== 'number' || !Number.isSafeInteger(saw)) return undefined;
-    return reaches(saw - sum, open) ? `${saw} is such a sum` : undefined;
+    return reaches(saw - sum, open) ? `${saw} is a possible sum` : undefined;
   },
 
   plants(calls) {
@@ -74,7 +74,7 @@ function initialOf({ header }: Calls): number {
   return typeof header.initial === 'number' ? header.initial : 0;
 }
 
-/** Does some selection of the numbers add up to `wanted`? */
+/** Returns whether some subset of the numbers sums to `target`. */
 function reaches(wanted: number, numbers: readonly number[]): boolean {
   const up = numbers.reduce((sum, x) => sum + Math.max(0, x), 0);
   const down = numbers.reduce((sum, x) => sum + Math.min(0, x), 0);
@@ -85,11 +85,11 @@ function reaches(wanted: number, numbers: readonly number[]): boolean {
   return sums.has(wanted);
 }
 
-/** The sums that a final read may show. */
+/** The sums that a final read may return. */
 class Sums {
   readonly lower: number;
   readonly upper: number;
-  /** Bit i: `lower` + i is a possible sum. Undefined: the range is too wide. */
+  /** Bit i is set if `lower` + i is a possible sum. It is undefined if the range is too wide. */
   readonly #bits: bigint | undefined;
 
   constructor(adds: readonly Call[], initial: number) {
@@ -101,8 +101,8 @@ class Sums {
     this.lower = open.reduce((total, x) => total + Math.min(0, x), sum);
     this.upper = open.reduce((total, x) => total + Math.max(0, x), sum);
     if (this.upper - this.lower > RANGE_MAX) return;
-    // `lower` assumes that negative open additions happened and positive ones did not. Each open addition
-    // can raise the sum by its size: a positive one by happening, a negative one by not happening.
+    // `lower` assumes that the negative indeterminate adds took effect and the positive ones did not. Reversing that
+    // assumption for any one of them raises the sum by its absolute value.
     this.#bits = open.reduce((bits, x) => bits | (bits << BigInt(Math.abs(x))), 1n);
   }
 
@@ -114,7 +114,7 @@ class Sums {
   }
 
   get told(): string {
-    if (this.lower === this.upper) return `adds up to ${this.lower}`;
-    return `adds up to some of the sums from ${this.lower} to ${this.upper}`;
+    if (this.lower === this.upper) return `sum to ${this.lower}`;
+    return `allow only certain sums from ${this.lower} to ${this.upper}`;
   }
 }

@@ -14,7 +14,7 @@ const check = (name: string, text: string, header = {}) =>
   judgeProperty(historyOf(text, header), property(name));
 const figures = (name: string, text: string) => check(name, text).properties?.[0]?.figures;
 
-/** Types of the anomalies with the events that show them. */
+/** Returns the type and events of each anomaly. */
 function found(name: string, text: string, header = {}): [string, readonly number[]][] {
   const verdict = check(name, text, header);
   return verdict.valid === false ? verdict.anomalies.map((a) => [a.type, a.operations]) : [];
@@ -29,7 +29,7 @@ const SET = `
   1 fail append 3`;
 
 describe('set', () => {
-  test('what was acknowledged is there at the end; an unknown addition may be there', () => {
+  test('requires acknowledged elements in the final read and allows indeterminate ones', () => {
     const verdict = check('set', `${SET}\n2 invoke read\n2 ok read [1,2]`);
     expect(verdict).toMatchObject({ valid: true, power: { planted: 2, found: 2 } });
     expect(verdict.properties).toMatchObject([
@@ -37,7 +37,7 @@ describe('set', () => {
     ]);
   });
 
-  test('lost, refused, and twice', () => {
+  test('detects lost, unexpected and duplicate elements', () => {
     expect(found('set', `${SET}\n2 invoke read\n2 ok read [3,2,2]`)).toEqual([
       ['lost', [0, 6]],
       ['unexpected', [6]],
@@ -45,7 +45,7 @@ describe('set', () => {
     ]);
   });
 
-  test('a read that began before the acknowledgement says nothing of it', () => {
+  test('ignores a read that began before the add was acknowledged', () => {
     const early = '2 invoke read\n0 invoke add 1\n0 ok add 1\n2 ok read []';
     expect(found('set', early)).toEqual([]);
     expect(check('set', '0 invoke add 1\n0 ok add 1')).toMatchObject({
@@ -54,7 +54,7 @@ describe('set', () => {
     });
   });
 
-  test('where elements are removed it says nothing', () => {
+  test('does not apply if elements are removed', () => {
     expect(check('set', '0 invoke remove 1\n0 ok remove 1')).toMatchObject({
       valid: 'unknown',
       reason: 'not-applicable',
@@ -71,20 +71,20 @@ const FOLLOWED = `
   1 ok read`;
 
 describe('set-full', () => {
-  test('an element that comes late is stale, with the time; only the strict form objects', () => {
+  test('counts a late element as stale, with its delay, and fails only in the linearizable variant', () => {
     const text = `${FOLLOWED} [1]`;
     expect(check('set-full', text).valid).toBe(true);
     expect(figures('set-full', text)).toMatchObject({ stale: 1, lost: 0, stableMsMax: 0.001 });
     expect(found('set-full-linearizable', text)).toEqual([['stale', [0, 2]]]);
   });
 
-  test('one that never comes back is lost, whoever knew it', () => {
+  test('reports an element that never reappears as lost', () => {
     expect(found('set-full', `${FOLLOWED} []`)).toEqual([['lost', [0, 4]]]);
     const seen = '0 invoke add 1\n1 invoke read\n1 ok read [1]\n1 invoke read\n1 ok read []';
     expect(found('set-full', seen)).toEqual([['lost', [1, 3]]]);
   });
 
-  test('never read', () => {
+  test('handles elements that are never read', () => {
     expect(check('set-full', '0 invoke add 1\n0 ok add 1').valid).toBe('unknown');
     expect(figures('set-full', `${FOLLOWED} [1]\n0 invoke add 2\n0 ok add 2`)).toMatchObject({
       neverRead: 1,
@@ -97,7 +97,7 @@ describe('counter', () => {
     0 invoke add 5
     1 invoke add -3
     1 ok add -3`;
-  test('bounds, with decrements and answers', () => {
+  test('enforces bounds with decrements and returned sums', () => {
     for (const value of [-3, 2])
       expect(check('counter', `${UP_DOWN}\n2 invoke read\n2 ok read ${value}`).valid).toBe(true);
     for (const value of [-4, 3, '"x"'])
@@ -112,7 +112,7 @@ describe('counter', () => {
     );
   });
 
-  test('a refused addition counts on neither side', () => {
+  test('excludes a failed add from both bounds', () => {
     const text = '0 invoke add 2\n0 fail add 2\n1 invoke read\n1 ok read 2';
     expect(found('counter', text)).toEqual([['out-of-bounds', [2]]]);
   });
@@ -120,7 +120,7 @@ describe('counter', () => {
 
 describe('total-queue', () => {
   const IN = '0 invoke enqueue 1\n0 ok enqueue 1\n0 invoke enqueue 2\n0 ok enqueue 2';
-  test('lost only once the queue was found empty, and not where a dequeue may have taken it', () => {
+  test('reports an element as lost only if the queue was drained and no indeterminate dequeue could have taken it', () => {
     const one = `${IN}\n1 invoke dequeue\n1 ok dequeue 1`;
     expect(check('total-queue', one).valid).toBe(true);
     const empty = '1 invoke dequeue\n1 ok dequeue null';
@@ -132,7 +132,7 @@ describe('total-queue', () => {
     ]);
   });
 
-  test('from nowhere, twice, too early', () => {
+  test('detects unexpected, duplicate and premature dequeues', () => {
     expect(found('total-queue', '1 invoke dequeue\n1 ok dequeue 7')).toEqual([['unexpected', [0]]]);
     const twice = `${IN}\n1 invoke dequeue\n1 ok dequeue 1\n1 invoke dequeue\n1 ok dequeue 1`;
     expect(found('total-queue', twice)).toEqual([['duplicate', [0, 4, 6]]]);
@@ -142,7 +142,7 @@ describe('total-queue', () => {
   });
 });
 
-test('echo: the answer is what was asked, alone or in the message that came back', () => {
+test('echo: accepts the request echoed alone or inside a response message', () => {
   const told = (type: string, answer: string): string =>
     `0 invoke echo "a"\n0 ${type} echo ${answer}`;
   expect(check('echo', told('ok', '"a"'))).toMatchObject({ valid: true, power: { found: 1 } });
@@ -154,7 +154,7 @@ test('echo: the answer is what was asked, alone or in the message that came back
   expect(check('echo', '0 invoke echo "a"').valid).toBe('unknown');
 });
 
-test('unique-ids: answers of generate and of add', () => {
+test('unique-ids: checks the results of generate and add', () => {
   const ids = (a: string, b: string) => `0 invoke ${a}\n0 ok ${a}\n1 invoke ${b}\n1 ok ${b}`;
   expect(check('unique-ids', ids('generate 4', 'generate 5')).valid).toBe(true);
   expect(found('unique-ids', ids('generate 4', 'generate 4'))).toEqual([['duplicate-id', [0, 2]]]);
@@ -178,7 +178,7 @@ describe('watch', () => {
     1 ok watch 11 result=[${changes.join()}]`;
   const [one, two, three] = ['[11,4,1]', '[12,5,2]', '[14,4,3]'];
 
-  test('every change once and in order; what nobody knows of may be missing', () => {
+  test('requires every change once and in order, but allows indeterminate ones to be missing', () => {
     expect(check('watch', told(one, two, three))).toMatchObject({
       valid: true,
       power: { planted: 2, found: 2 },
@@ -187,20 +187,20 @@ describe('watch', () => {
   });
 
   test.each([
-    ['left out', [one, three], 'lost-event', [6, 2]],
+    ['omitted', [one, three], 'lost-event', [6, 2]],
     ['repeated', [one, one, two], 'disordered-event', [6]],
-    ['before the first that was asked for', ['[9,4,1]', one], 'disordered-event', [6]],
+    ['before the requested start revision', ['[9,4,1]', one], 'disordered-event', [6]],
     ['never written', [one, '[12,5,7]'], 'unexpected', [6]],
-    ['another one of that revision', [one, '[12,4,3]'], 'different-event', [6, 2]],
-    ['after a bookmark that says that it has come', ['[12]', two], 'disordered-event', [6]],
-    ['a bookmark before the first that was asked for', ['[9]', one], 'disordered-event', [6]],
-    ['left out before a bookmark', [one, '[13]'], 'lost-event', [6, 2]],
+    ['a different event with the same revision', [one, '[12,4,3]'], 'different-event', [6, 2]],
+    ['after a bookmark that covers it', ['[12]', two], 'disordered-event', [6]],
+    ['a bookmark before the requested start revision', ['[9]', one], 'disordered-event', [6]],
+    ['omitted before a bookmark', [one, '[13]'], 'lost-event', [6, 2]],
   ] as const)('%s', (_, changes, type, operations) => {
     expect(found('watch', told(...changes))).toContainEqual([type, operations]);
   });
 });
 
-test('watch: the changes of one revision come together', () => {
+test('watch: requires the changes of one revision to be delivered together', () => {
   const told = (...changes: readonly string[]): string => `
     0 invoke put [[4,1],[5,2]]
     0 ok put [[4,1],[5,2]] result=11
@@ -218,7 +218,7 @@ describe('bank', () => {
     1 ok transfer [0,1,5]
     0 invoke read
     0 ok read ${again}`;
-  test('the total stays, nobody is below zero, nobody is missing', () => {
+  test('detects wrong totals, negative balances and missing accounts', () => {
     expect(check('bank', moved('[10,0]', '[5,5]'))).toMatchObject({
       valid: true,
       power: { found: 1 },
@@ -235,7 +235,7 @@ describe('bank', () => {
     expect(check('bank', moved('[10,0]', '[15,-5]'), { negativeBalances: true }).valid).toBe(true);
   });
 
-  test('without transfers, or with other answers, it says nothing', () => {
+  test('is unknown without transfers or with results that are not balances', () => {
     expect(check('bank', '0 invoke read\n0 ok read [10,0]').valid).toBe('unknown');
     expect(check('bank', '0 invoke read\n0 ok read "rich"').valid).toBe('unknown');
   });
@@ -250,7 +250,7 @@ describe('long-fork', () => {
   const read = (a: string, b: string) => `
     2 invoke txn [["r",1,null],["r",2,null]]
     2 ok txn [["r",1,${a}],["r",2,${b}]]`;
-  test('two reads that see opposite orders', () => {
+  test('detects two reads that observe opposite orders', () => {
     expect(found('long-fork', written + read('1', 'null') + read('null', '1'))).toEqual([
       ['long-fork', [4, 6]],
     ]);
@@ -261,18 +261,18 @@ describe('long-fork', () => {
     expect(found('long-fork', written + read('1', '7'))).toEqual([['unexpected', [4]]]);
   });
 
-  test('one read has nothing to compare with; a key that is written twice is refused', () => {
+  test('is unknown for a single read or a key that is written twice', () => {
     expect(check('long-fork', written + read('1', '1')).valid).toBe('unknown');
     expect(check('long-fork', written + written)).toMatchObject({ reason: 'not-applicable' });
   });
 });
 
-test('session guarantees: an answer that is no list, of a list to which just that was appended', () => {
+test('session guarantees: reports a non-list read of a list to which that value was appended', () => {
   const text = '0 invoke append 5\n1 invoke read\n1 ok read 5';
   expect(found('session-guarantees', text)).toEqual([['unexpected', [1]]]);
 });
 
-test('causal: a list that shows an element must show what that one’s session knew of it', () => {
+test("causal: requires a read of an element to include what the element's writer had observed", () => {
   const through = `
     0 invoke append key=1 1
     0 ok append key=1 1
@@ -291,17 +291,17 @@ test('causal: a list that shows an element must show what that one’s session k
   expect(check('pram', `${through} [2]`).valid).toBe(true);
 });
 
-test('stats: a kind that never succeeded leaves all unknown', () => {
+test('stats: is unknown if an operation type never succeeded', () => {
   const good = '0 invoke read\n0 ok read 1';
   expect(check('stats', good).valid).toBe(true);
   expect(check('stats', `${good}\n0 invoke cas [1,2]\n0 fail cas [1,2]`)).toMatchObject({
     valid: 'unknown',
-    why: 'stats: not one of 1 cas operations succeeded (1 failed, 0 unknown): nothing is known of them.',
+    why: 'stats: none of the 1 cas operations succeeded (1 failed, 0 indeterminate), so they were not tested.',
   });
   expect(check('stats', '').valid).toBe('unknown');
 });
 
-test('availability: the part that succeeded, the longest gap, latencies', () => {
+test('availability: reports the success rate, longest outage and latencies', () => {
   const text = '0 invoke read\n0 ok read 1\n0 invoke read\n0 info read\n1 invoke read\n1 ok read 1';
   expect(figures('availability', text)).toEqual({
     okPercent: 66.66,
@@ -314,9 +314,9 @@ test('availability: the part that succeeded, the longest gap, latencies', () => 
   expect(check('availability', '0 invoke read\n0 info read').valid).toBe('unknown');
 });
 
-describe('beside the usual checks', () => {
+describe('combined with the default checkers', () => {
   const text = `${FOLLOWED} [1]`.replaceAll('add', 'append');
-  test('what the header asks for is judged, and only that', () => {
+  test('runs exactly the checkers that the header requests', () => {
     const both = checkHistory(historyOf(text, { checks: ['linearizable', 'set-full', 'stats'] }));
     expect(both).toMatchObject({
       valid: false,
@@ -330,20 +330,20 @@ describe('beside the usual checks', () => {
     );
   });
 
-  test('a check that there is not is unknown, never passed over', () => {
+  test('returns unknown for an unrecognized checker instead of skipping it', () => {
     expect(checkHistory(historyOf(text, { checks: ['magic'] }))).toMatchObject({
       valid: 'unknown',
-      why: 'There is no checker "magic".',
+      why: 'Unknown checker "magic".',
     });
   });
 
-  test('one that says nothing leaves all unknown', () => {
+  test('returns unknown overall if one checker is inconclusive', () => {
     const verdict = checkHistory(historyOf(text), { checkers: ['set', 'total-queue'] });
     expect(verdict).toMatchObject({ valid: 'unknown', reason: 'not-applicable' });
   });
 });
 
-test('evidence that does not hold is no verdict', () => {
+test('returns unknown if the evidence fails verification', () => {
   const liar: Property = {
     ...property('set'),
     judge: (calls) => ({
@@ -357,7 +357,7 @@ test('evidence that does not hold is no verdict', () => {
   expect(judgeProperty(historyOf(text), liar)).toMatchObject({
     valid: 'unknown',
     reason: 'crashed-check',
-    why: 'set: the evidence does not hold: lost: the element is there. This is a bug in the checker.',
+    why: 'set: the evidence failed verification: lost: the element is present. This is a bug in the checker.',
   });
   const blind: Property = {
     ...property('set'),
@@ -408,7 +408,7 @@ interface Asked {
   readonly value: Value;
 }
 
-/** Calls of a few processes that keep the form of a history; what they say is garbage. */
+/** Generates well-formed histories with arbitrary operations and values. */
 const garbage = fc
   .array(
     fc.record({
@@ -443,7 +443,7 @@ const garbage = fc
   });
 
 describe.each(PROPERTIES.map((p) => [p.name, p] as const))('%s', (_, p) => {
-  test('on garbage: a verdict with evidence that holds, and never valid where nothing was seen', () => {
+  test('returns verifiable evidence on arbitrary input, and never passes without observations', () => {
     fc.assert(
       fc.property(garbage, (history) => {
         const verdict = judgeProperty(history, p);
@@ -454,7 +454,7 @@ describe.each(PROPERTIES.map((p) => [p.name, p] as const))('%s', (_, p) => {
     );
   });
 
-  test('an empty history is unknown', () => {
+  test('returns unknown for an empty history', () => {
     expect(judgeProperty(historyOf(''), p).valid).toBe('unknown');
   });
 });

@@ -1,4 +1,4 @@
-/** The properties that `--checker` knows by name. */
+/** The properties that `--checker` accepts by name. */
 import { availability } from './availability.ts';
 import { bank } from './bank.ts';
 import { counter } from './counter.ts';

@@ -1,55 +1,55 @@
 /**
- * Properties of histories other than linearizability and transactional consistency: what a set, a counter, a queue or
- * a bank must never show. Each is judged in one pass, and a second function verifies the evidence.
+ * Defines properties other than linearizability and transactional consistency, such as the invariants of sets,
+ * counters, queues and bank accounts. Each is checked in one pass, and a separate function verifies the evidence.
  */
 import type { Value } from '../../base/operation.ts';
 import type { HistoryHeader } from '../../history/event.ts';
 import type { Call } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';
 
-/** A history as properties use it. Ranks count the events of all keys, so that calls of different keys compare. */
+/** A history in the form that properties use. Ranks span all keys, so calls on different keys can be compared. */
 export interface Calls {
   readonly header: HistoryHeader;
-  /** In the order of their invocations. */
+  /** All calls, in invocation order. */
   readonly all: readonly Call[];
 }
 
-/** The result of one pass. */
+/** The result of checking a property. */
 export interface Finding {
-  /** Number of observations that could have been wrong. If it is 0 the verdict is unknown. */
+  /** The number of observations that could have violated the property. The verdict is unknown if it is 0. */
   readonly observed: number;
   readonly keys: number;
   readonly anomalies: readonly Anomaly[];
-  /** Numbers for people, in the order in which they are shown. */
+  /** The metrics to report, in display order. */
   readonly figures: Readonly<Record<string, number>>;
-  /** Why the history cannot be judged, or says too little although something was observed. */
+  /** The reason why the history cannot be checked or is inconclusive despite its observations. */
   readonly unfit?: string;
 }
 
-/** The finding for a history that cannot be judged, and why. */
+/** Returns the result for a history that the property does not apply to. */
 export function cannotJudge(why: string): Finding {
   return { observed: 0, keys: 0, anomalies: [], figures: {}, unfit: why };
 }
 
 export interface Property {
-  /** Its name for `--checker`. */
+  /** The name that `--checker` uses. */
   readonly name: string;
-  /** What it demands, in one line. */
+  /** A one-line statement of the property. */
   readonly demands: string;
-  /** What a history must contain to be judged. */
+  /** A sentence on what a history must contain to be checked. */
   readonly wants: string;
-  /** Never throws, whatever operations and answers the history holds. */
+  /** Checks the property. It must not throw, whatever the history contains. */
   judge(calls: Calls): Finding;
   /**
-   * Checks evidence by the definition, from the history alone. Returns what is wrong; undefined: it holds. Absent for
-   * properties that find no anomalies.
+   * Verifies evidence directly against the definition and the history. Returns a description of the problem, or
+   * undefined if it holds. Properties that report no anomalies omit it.
    */
   verify?(evidence: Evidence): string | undefined;
-  /** Copies of the history with one violation each, for every kind that it has a place for. */
+  /** Returns copies of the history with one injected violation each, for the self-check. */
   plants?(calls: Calls): readonly Calls[];
 }
 
-/** An anomaly with the operations that it names, in its order. */
+/** An anomaly together with the operations that it refers to, in the same order. */
 export interface Evidence {
   readonly calls: Calls;
   readonly anomaly: Anomaly;
@@ -58,7 +58,10 @@ export interface Evidence {
   readonly last: Call;
 }
 
-/** The anomaly that these calls show, the most telling one last. `key`: the only key that it concerns. */
+/**
+ * Builds an anomaly from the calls that exhibit it, with the most significant one last. Pass `key` if it concerns a
+ * single key.
+ */
 export function anomalyOf(
   type: string,
   why: string,
@@ -70,7 +73,7 @@ export function anomalyOf(
   return { type, ...(key !== undefined && { key }), why, operations, ...(detail && { detail }) };
 }
 
-/** As `anomalyOf`, for an anomaly of one key: that of the last call. */
+/** Like `createAnomaly`, but takes the key from the last call. */
 export function keyAnomaly(
   type: string,
   why: string,
@@ -80,7 +83,7 @@ export function keyAnomaly(
   return anomalyOf(type, why, calls, detail, calls.at(-1)?.invoke.key);
 }
 
-/** A copy of the history with another answer to one completed call. */
+/** Returns a copy of the history in which one completed call has a different result. */
 export function answering(
   calls: Calls,
   at: Call,

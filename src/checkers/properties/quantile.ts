@@ -1,4 +1,4 @@
-/** The smallest of the numbers that a share `part` of them does not exceed, to three decimals; 0 if there are none. */
+/** Returns the `q`-quantile by the nearest-rank method, rounded to three decimals, or 0 for an empty list. */
 export function quantile(numbers: readonly number[], part: number): number {
   const sorted = numbers.toSorted((a, b) => a - b);
   const value = sorted[Math.max(0, Math.ceil(part * sorted.length) - 1)] ?? 0;

@@ -1,8 +1,8 @@
-/** Explains why one operation lies in the causal past of another, by steps within sessions and reads of writes. */
+/** Explains why one operation is in the causal past of another, as a chain of session order and reads-from steps. */
 import type { Call } from '../calls.ts';
 import { type Look, type Moment, type Write, isLook } from './session-history.ts';
 
-/** Finds such chains in one history. What directly precedes each operation is collected at the first question. */
+/** Finds causal chains in one history. The predecessors of each operation are computed on first use. */
 export class Chains {
   readonly #moments: readonly Moment[];
   #links: Links | undefined;
@@ -12,20 +12,19 @@ export class Chains {
   }
 
   /**
-   * A chain from one operation to the other, both included, through as few sessions as possible. Of each session it
-   * has only the first and the last operation. If there is no chain, only the two.
+   * Returns a chain from one operation to the other, inclusive, through as few sessions as possible. It contains only
+   * the first and last operation from each session, or only the two endpoints if no chain exists.
    */
   between(from: Write, to: Write | Look): readonly Call[] {
     this.#links ??= linksOf(this.#moments);
-    // Operations that had returned before `from` was called are unlikely to be part of the chain, so try
-    // without them first.
+    // Operations that returned before `from` was invoked are unlikely to be on the chain, so try without them first.
     const way =
       this.#search(from.call, to.call, ({ ret }) => ret > from.call.call) ??
       this.#search(from.call, to.call, () => true);
     return way === undefined ? [from.call, to.call] : this.#turns(way);
   }
 
-  /** Searches backwards: all that is reached within sessions, then the writes that those operations saw, and so on. */
+  /** Searches backward, exhausting session order before following each level of reads-from edges. */
   #search(from: Call, to: Call, within: (call: Call) => boolean): readonly Call[] | undefined {
     const { own, saw } = this.#links as Links;
     const then = new Map<Call, Call | undefined>();
@@ -44,7 +43,7 @@ export class Chains {
     return undefined;
   }
 
-  /** Leaves out the inner operations of each session. */
+  /** Drops the interior operations of each session. */
   #turns(way: readonly Call[]): Call[] {
     const { own } = this.#links as Links;
     const inside = (i: number): boolean =>
@@ -59,7 +58,7 @@ function wayFrom(first: Call, then: ReadonlyMap<Call, Call | undefined>): Call[]
   return way;
 }
 
-/** For each operation: the one before it in its session, and the operations whose writes it saw. */
+/** For each operation, its predecessor in its session and the writes that it observed. */
 interface Links {
   readonly own: ReadonlyMap<Call, Call>;
   readonly saw: ReadonlyMap<Call, readonly Call[]>;

@@ -1,16 +1,16 @@
 /**
- * Session guarantees (Terry and others, 1994), PRAM and weak causal consistency (the bad patterns of Bouajjani and
- * others, 2017, which decide it if values are unique).
+ * Checks the session guarantees (Terry et al., 1994), PRAM and weak causal consistency. The last uses the bad patterns
+ * of Bouajjani et al. (2017), which are complete if values are unique.
  *
- * A read must not miss writes in its past. These are the earlier writes of its own session (read your writes), what
- * that session saw (monotonic reads), all that a session had written before a write that was seen (PRAM), and what
- * those sessions had seen in turn (causal). A register misses a write if it shows the initial value or one that lies
- * in the past of that write. A list misses a write if its element is not in it.
+ * A read must not miss any write in its past. That past consists of its session's earlier writes (read your writes),
+ * the writes that its session observed (monotonic reads), everything that a session wrote before an observed write
+ * (PRAM), and transitively what those sessions observed (causal). A register read misses a write if it returns the
+ * initial value or a value in that write's past. A list read misses a write if it lacks the element.
  *
- * The order of a list also shows whether the writes of a session were applied in order (monotonic writes), and after
- * what that session had read (writes follow reads). A read counts for the weakest guarantee that it violates.
+ * The order of a list also shows whether a session's writes were applied in order (monotonic writes) and after what
+ * that session had read (writes follow reads). A read is counted under the weakest guarantee that it violates.
  *
- * Keys whose operations are linearizable violate none and are skipped (`session-keys.ts`).
+ * Linearizable keys cannot violate any of these and are skipped (`session-keys.ts`).
  */
 import { type KeyName, said } from '../calls.ts';
 import { within } from '../../base/within.ts';
@@ -33,38 +33,40 @@ import { verifySession } from './session-verify.ts';
 import { plantInSessions } from './session-plants.ts';
 import { type Calls, type Finding, type Property, cannotJudge, keyAnomaly } from './property.ts';
 
-/** Each name with what it demands and the guarantees that it includes; default: the one of this name. */
+/**
+ * Each checker name with its description and the guarantees that it includes, which default to the one with that name.
+ */
 const NAMES: readonly (readonly [string, string, (readonly Guarantee[])?])[] = [
   ['session-guarantees', 'every session guarantee holds, up to causal consistency', GUARANTEES],
-  ['read-your-writes', 'a session sees its own writes'],
-  ['monotonic-reads', 'a session never sees less than before'],
-  ['monotonic-writes', 'writes of a session are applied in order (seen in lists)'],
-  ['writes-follow-reads', 'a write comes after what its session had read (seen in lists)'],
+  ['read-your-writes', 'a session observes its own writes'],
+  ['monotonic-reads', 'a session never reads an older state than before'],
+  ['monotonic-writes', 'the writes of a session are applied in order (checked on lists)'],
+  ['writes-follow-reads', 'a write is ordered after what its session had read (checked on lists)'],
   [
     'pram',
-    'everyone sees the writes of a session in order',
+    'every session observes the writes of another in order',
     ['read-your-writes', 'monotonic-reads', 'monotonic-writes', 'pram'],
   ],
-  ['causal', 'nobody misses what lies in the causal past of what it saw', GUARANTEES],
+  ['causal', 'no read misses a write in its causal past', GUARANTEES],
 ];
 
-/** All guarantees together, and each by itself. */
+/** One property for each guarantee, and one for all of them together. */
 export const sessionProperties = NAMES.map(
   ([name, demands, included = [name as Guarantee]]): Property => ({
     name,
     demands,
     wants:
-      'It wants sessions that read what they or others wrote: registers with unique values, or lists.',
+      'It requires sessions that read written values, on registers with unique values or on lists.',
     judge: (calls) => judge(calls, included),
     verify: verifySession,
     plants: (calls) => plantInSessions(calls, included),
   }),
 );
 
-/** After this many steps the check gives up. */
+/** The check gives up after this many steps. */
 const WORK_MAX = 4e8;
 
-/** A chain of operations is looked for only for this many anomalies. */
+/** The maximum number of anomalies for which a causal chain is computed. */
 const EXPLAINED_MAX = 20;
 
 function judge(calls: Calls, included: readonly Guarantee[]): Finding {
@@ -74,7 +76,7 @@ function judge(calls: Calls, included: readonly Guarantee[]): Finding {
   const pass = suspects.size === 0 ? undefined : new Pass(sessions, included, suspects);
   pass?.run();
   const strange = sessions.strangers.map(({ call, value }) => {
-    const why = `${said(call)} was answered with ${JSON.stringify(value)}, which nobody had written, or whose write failed.`;
+    const why = `${said(call)} returned ${JSON.stringify(value)}, which was never written or whose write failed.`;
     return keyAnomaly('unexpected', why, [call], { rule: 'stranger', element: value });
   });
   const { looked, demanding } = looksOf(sessions);
@@ -94,12 +96,12 @@ function judge(calls: Calls, included: readonly Guarantee[]): Finding {
     ],
     figures,
     ...(pass?.gaveUp === true && {
-      unfit: `the sessions know so much of one another that more than ${WORK_MAX} steps would be needed.`,
+      unfit: `the causal dependencies between sessions would take more than ${WORK_MAX} steps to check.`,
     }),
   };
 }
 
-/** Number of reads, and of those among them that had something to miss. */
+/** Counts all reads, and those that could have missed a write. */
 function looksOf({ moments }: Sessions): { readonly looked: number; readonly demanding: number } {
   let [looked, demanding] = [0, 0];
   const known = new Map<KeyName, Set<number>>();
@@ -115,10 +117,10 @@ function looksOf({ moments }: Sessions): { readonly looked: number; readonly dem
   return { looked, demanding };
 }
 
-/** Goes through the steps of all sessions, in an order in which no read comes before the write that it saw. */
+/** Processes the steps of all sessions in an order in which every read follows the write that it observed. */
 class Pass {
   gaveUp = false;
-  /** Number of reads that violate each guarantee; only the first ones are explained. */
+  /** The number of reads that violate each guarantee. Only the first few are explained. */
   readonly counts = new Map<Guarantee, number>();
   readonly found: { readonly look: Look; readonly missed: Missed }[] = [];
   readonly #sessions: Sessions;
@@ -159,7 +161,7 @@ class Pass {
   }
 
   #look(look: Look): void {
-    // A list that shows an element must also show what the session that appended it knew of the list.
+    // A read that contains an element must also contain what the appending session had observed of the list.
     if (look.list) this.#knowledge.saw(look);
     const missed = this.#suspects.get(look.key)?.look(look);
     if (missed !== undefined) {
@@ -177,5 +179,5 @@ class Pass {
   }
 }
 
-/** Number of entries in a node of a past. */
+/** The number of entries in one node of a causal past. */
 const NODE = 16;

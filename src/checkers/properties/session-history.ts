@@ -1,9 +1,8 @@
 /**
- * A history as sessions: what each process did, one operation after the other, and which write each read saw.
+ * Represents a history as sessions: the sequence of operations of each process, and the write that each read observed.
  *
- * A session ends with an operation of unknown outcome. Judged are registers where every value is written once
- * (`read`, `write`, `cas`, `getset`) and lists (`read`, `append`). Keys with other operations are left out and
- * counted.
+ * A session ends at an indeterminate operation. Supported objects are registers with unique values (`read`, `write`,
+ * `cas`, `getset`) and lists (`read`, `append`). Keys with other operations are skipped and counted.
  */
 import type { Value } from '../../base/operation.ts';
 import { within } from '../../base/within.ts';
@@ -11,13 +10,13 @@ import { type Call, type KeyName, byKey, idOf, isOk, isUnknown, said } from '../
 import type { Calls } from './property.ts';
 
 export interface Write {
-  /** Number of the write among all writes, from 0. */
+  /** The zero-based index of the write among all writes. */
   readonly id: number;
   readonly call: Call;
   readonly key: KeyName;
   readonly value: Value;
   readonly session: number;
-  /** Position among the operations of its session, from 1. */
+  /** The 1-based position among the operations of its session. */
   readonly seq: number;
 }
 
@@ -27,11 +26,14 @@ export interface Look {
   readonly session: number;
   readonly seq: number;
   readonly list: boolean;
-  /** Register: the write that it saw; empty: it saw the initial value. List: the writes of all elements, in order. */
+  /**
+   * The writes observed. For a register, this is one write, or none for the initial value. For a list, it is the write
+   * of each element, in order.
+   */
   readonly saw: readonly Write[];
 }
 
-/** One step of a session. Steps are ordered so that no read comes before the write that it saw. */
+/** One step of a session. Steps are ordered so that every read follows the write that it observed. */
 export type Moment = Write | Look;
 
 export function isLook(moment: Moment): moment is Look {
@@ -45,24 +47,24 @@ export interface Judgeable {
 
 export interface Sessions {
   readonly moments: readonly Moment[];
-  /** Number of sessions, and number of writes. */
+  /** The number of sessions and the number of writes. */
   readonly count: number;
   readonly writes: number;
-  /** Number of keys that are left out. */
+  /** The number of keys that were skipped. */
   readonly skipped: number;
-  /** The keys that are judged. */
+  /** The keys to check. */
   readonly objects: ReadonlyMap<KeyName, Judgeable>;
-  /** Reads of values that nobody had written by then, or whose write failed. */
+  /** The reads of values that had not been written yet or whose write failed. */
   readonly strangers: readonly { readonly call: Call; readonly value: Value }[];
 }
 
 const REGISTER: ReadonlySet<string> = new Set(['read', 'write', 'cas', 'getset']);
 const LIST: ReadonlySet<string> = new Set(['read', 'append']);
 
-/** The sessions of a history, or a sentence on why there is nothing to judge. */
+/** Splits a history into sessions, or returns a sentence that explains why there is nothing to check. */
 export function sessionsOf(calls: Calls): Sessions | string {
   const objects = new Map<KeyName, Judgeable>();
-  let why = 'The history holds no operation.';
+  let why = 'The history contains no operations.';
   const keys = byKey(calls.all);
   for (const [key, own] of keys) {
     const kind = kindOf(own, calls.header.initial ?? null);
@@ -74,7 +76,7 @@ export function sessionsOf(calls: Calls): Sessions | string {
   return { ...new Reader(calls, objects).read(), objects, skipped };
 }
 
-/** The kind of a key, or why it is left out. */
+/** Returns the kind of a key, or the reason why it is skipped. */
 function kindOf(
   calls: readonly Call[],
   initial: Value,
@@ -85,27 +87,29 @@ function kindOf(
   const known = lists ? LIST : REGISTER;
   for (const call of calls) if (!known.has(call.invoke.f)) odd ??= call;
   if (odd !== undefined)
-    return { odd: `${said(odd)} is no operation of a ${lists ? 'list' : 'register'}.` };
+    return { odd: `${said(odd)} is not a ${lists ? 'list' : 'register'} operation.` };
   const values = new Set<number | string>(lists ? [] : [idOf(initial)]);
   for (const call of calls) {
     const value = writtenBy(call);
     if (value === undefined) continue;
     const id = idOf(value);
     if (values.has(id))
-      return { odd: `${said(call)} writes a value once more: values must be unique.` };
+      return {
+        odd: `${said(call)} writes a value that was already written: values must be unique.`,
+      };
     values.add(id);
   }
   return lists ? 'list' : 'register';
 }
 
-/** The value that a call wrote or may have written. */
+/** Returns the value that a call wrote or may have written. */
 function writtenBy({ invoke: { f, value }, end }: Call): Value | undefined {
   if (end?.type === 'fail' || f === 'read') return undefined;
   if (f !== 'cas') return value;
   return Array.isArray(value) ? (value[1] as Value | undefined) : undefined;
 }
 
-/** The value that a call saw; undefined: none. */
+/** Returns the value that a call observed, if any. */
 export function seenBy({ invoke: { f, value }, end }: Call): Value | undefined {
   if (end?.type === 'fail') return end.observed;
   if (end?.type !== 'ok') return undefined;
@@ -129,7 +133,7 @@ class Reader {
   }
 
   read(): Omit<Sessions, 'objects' | 'skipped'> {
-    // By rank: a call stands where it writes, and where it returns what it saw.
+    // Index the calls by rank, placing a write at its invocation and a read at its return.
     const steps = Array.from<Call | undefined>({ length: 2 * this.#calls.all.length });
     for (const call of this.#calls.all) {
       if (!this.#objects.has(call.invoke.key)) continue;
@@ -149,8 +153,7 @@ class Reader {
   #place(call: Call): { readonly session: number; readonly seq: number } {
     const { process } = call.invoke;
     let session = this.#sessions.get(process);
-    // After an operation of unknown outcome a process begins a new session, since nothing it did before can
-    // be relied on.
+    // A process starts a new session after an indeterminate operation, because its earlier state cannot be relied on.
     if (session === undefined || (session.last !== call && isUnknown(session.last)))
       this.#sessions.set(process, (session = { id: this.#count++, seq: 0, last: call }));
     session.seq++;
@@ -189,7 +192,7 @@ class Reader {
   }
 }
 
-/** Did the write surely happen, so that others must see it? */
+/** Returns whether the write was acknowledged, in which case others must observe it. */
 export function isSure(write: Write): boolean {
   return isOk(write.call);
 }

@@ -1,14 +1,13 @@
 /**
- * Finds the keys that need a closer look. If the operations of a key are linearizable, no session guarantee up to
- * causal consistency is violated on it.
+ * Finds the keys that need a session check. A key whose operations are linearizable violates no session guarantee up to
+ * causal consistency.
  *
- * Proof: let x lie in the causal past of y, both on that key. A read comes after the write that it saw in every
- * linearization. A chain from x to y that leaves the key does so by a step of a session (x had returned before that
- * step was called), and comes back by another step (which had returned before y was called). No read returns before
- * the write that it saw was called, so the chain between the two does not go back in time: x had returned before y
- * was called. So x comes before y in every linearization of the key, and a read after x that misses the write of y
- * contradicts it. Only chains of replacements could go back in time, on a key of their own that is not linearizable.
- * If there is such a key, all keys are looked at.
+ * Proof: let x be in the causal past of y, both on that key. A read follows the write that it observed in every
+ * linearization. A chain from x to y that leaves the key does so by a session step, which was invoked after x returned,
+ * and comes back by another, which returned before y was invoked. No read returns before the write that it observed is
+ * invoked, so the chain in between does not go back in time, and x returned before y was invoked. Hence x precedes y in
+ * every linearization of the key, which rules out a later read that misses x. Only a chain of replacements on another,
+ * non-linearizable key could go back in time. If there is such a key, all keys are checked.
  */
 import type { Value } from '../../base/operation.ts';
 import { type Call, type KeyName, NEVER } from '../calls.ts';
@@ -18,7 +17,7 @@ import { judgeChain } from '../linearizability/chain.ts';
 import { judgeZones } from '../linearizability/zones.ts';
 import type { Judgeable } from './session-history.ts';
 
-/** The keys, of those given, on which a guarantee may be violated. */
+/** Returns the keys on which a guarantee may be violated. */
 export function suspectKeys(
   keys: ReadonlyMap<KeyName, Judgeable>,
   initial: Value,
@@ -42,12 +41,12 @@ function isLinearizable({ kind, calls }: Judgeable, initial: Value): boolean {
   return !isUnfit(columns) && judgeZones(columns).type === 'valid';
 }
 
-/** Does this key have so few of the history's events that it is worth giving it ranks of its own? */
+/** Returns whether the key has so few of the history's events that re-ranking them is worthwhile. */
 function sparse(calls: readonly Call[]): boolean {
   return (calls.at(-1)?.call ?? 0) > 40 * calls.length;
 }
 
-/** With ranks that count only the events of this key: the checkers need memory in proportion to the ranks. */
+/** Re-ranks the calls over this key's events only, because the checkers use memory in proportion to the ranks. */
 function ranked(calls: readonly Call[]): Call[] {
   const ends = calls.filter(({ ret }) => ret !== NEVER).toSorted((x, y) => x.ret - y.ret);
   const rets = new Map<Call, number>();

@@ -1,9 +1,9 @@
 /**
- * What each session knows at each moment: directly (its own writes and those that it saw, for PRAM), and with
- * everything in the past of these (for causal consistency).
+ * Tracks the writes that each session knows of at each step. Direct knowledge, used for PRAM, covers its own and its
+ * observed writes. Causal knowledge adds everything in their past.
  *
- * Knowledge is kept only while it can still be asked for: that of a session until its last step, that of a write
- * until its last reader. For keys on which a guarantee may be violated, that of writes is always kept.
+ * Knowledge is freed once it can no longer be queried: a session's after its last step, and a write's after its last
+ * reader. It is always kept for writes on keys that may violate a guarantee.
  */
 import { within } from '../../base/within.ts';
 import type { KeyName } from '../calls.ts';
@@ -14,13 +14,13 @@ export class Knowledge {
   readonly #pasts: Pasts;
   readonly #first: Past[] = [];
   readonly #all: Past[] = [];
-  /** Per write: what its session knew when the write was sent, the write included. */
+  /** For each write, what its session knew when it was invoked, including the write itself. */
   readonly #of: Past[] = [];
-  /** Number of steps of each session, and of reads of each write, that are still to come. */
+  /** The number of remaining steps of each session and remaining reads of each write. */
   readonly #steps: Int32Array;
   readonly #looks: Int32Array;
   readonly #suspects: ReadonlySet<KeyName>;
-  /** By session and list: what the session's last read of the list showed. */
+  /** The result of each session's last read of each list. */
   readonly #lists = new Map<number, Map<KeyName, readonly Write[]>>();
 
   constructor({ moments, count, writes }: Sessions, suspects: ReadonlySet<KeyName>) {
@@ -35,7 +35,7 @@ export class Knowledge {
     }
   }
 
-  /** The cost so far. */
+  /** The amount of work done so far. */
   get work(): number {
     return this.#pasts.work;
   }
@@ -50,13 +50,13 @@ export class Knowledge {
 
   saw(look: Look): void {
     const { session } = look;
-    // Latest first: a session that knows the latest element mostly knows those before it.
+    // Go from newest to oldest, because knowing the latest element usually implies knowing the earlier ones.
     const fresh = look.list ? this.#freshOf(look) : look.saw;
     for (let i = fresh.length - 1; i >= 0; i--) this.#learn(session, fresh[i] as Write);
     if (!look.list) for (const write of fresh) this.#lookDone(write);
   }
 
-  /** Says that a read or a write of the session is finished. */
+  /** Records that a step of the session has been processed. */
   stepDone(session: number): void {
     this.#steps[session] = (this.#steps[session] as number) - 1;
     if (this.#steps[session] !== 0) return;
@@ -70,7 +70,7 @@ export class Knowledge {
     return this.#pasts.count(past, write.session) >= write.seq;
   }
 
-  /** Does a lie in the causal past of b? The initial value (undefined) lies in the past of all writes. */
+  /** Returns whether `a` is in the causal past of `b`. The initial value (undefined) is in the past of every write. */
   before(a: Write | undefined, b: Write): boolean {
     if (a === undefined) return true;
     return a.id < b.id && this.#pasts.count(this.#of[b.id], a.session) >= a.seq;
@@ -78,12 +78,12 @@ export class Knowledge {
 
   #learn(session: number, write: Write): void {
     this.#first[session] = this.#pasts.with(this.#first[session], write.session, write.seq);
-    // Knowing a write includes knowing everything that its session knew.
+    // Knowing a write implies knowing everything that its session knew.
     if (!this.knows('causal', session, write))
       this.#all[session] = this.#pasts.join(this.#all[session], this.#of[write.id]);
   }
 
-  /** Elements of a list that the session's last read of it did not show. */
+  /** Returns the elements of a list that were not in the session's previous read of it. */
   #freshOf({ session, key, saw }: Look): readonly Write[] {
     const lists = within(this.#lists, session, () => new Map<KeyName, readonly Write[]>());
     const last = lists.get(key) ?? [];

@@ -1,24 +1,27 @@
-/** Finds the weakest guarantee that a read of a list violates. Its order shows in which order writes were applied. */
+/** Finds the weakest guarantee that a list read violates. The list reveals the order in which writes were applied. */
 import { within } from '../../base/within.ts';
 import type { Look, Write } from './session-history.ts';
 import type { Knowledge } from './session-knowledge.ts';
 import type { Guarantee, Missed } from './session-missed.ts';
 
-/** What is remembered of a list on which a guarantee may be violated. */
+/** The state kept for a list on which a guarantee may be violated. */
 export class ListPast {
-  /** Number of elements looked at, to limit the cost of the check. */
+  /** The number of elements examined, which is used to limit the cost of the check. */
   work = 0;
   readonly #knowledge: Knowledge;
   readonly #wants: (type: Guarantee) => boolean;
-  /** Acknowledged appends of each session, in order. */
+  /** The acknowledged appends of each session, in order. */
   readonly #own = new Map<number, Write[]>();
-  /** By session: its last read. By append: the read of the list that its session had made before. */
+  /** The last read of each session, and for each append, the preceding read by its session. */
   readonly #last = new Map<number, Look>();
   readonly #read = new Map<Write, Look>();
-  /** The last read that began with the spine before it, and how much of each read agreed with the spine. */
+  /**
+   * The spine is the latest read that extends the previous spine. `#onSpine` holds each read's common prefix length
+   * with it.
+   */
   #spine: readonly Write[] = [];
   readonly #onSpine = new Map<Look, number>();
-  /** The places of the elements in the list that is being checked. */
+  /** The position of each element in the list that is being checked. */
   readonly #places = new Map<Write, number>();
 
   constructor(knowledge: Knowledge, wants: (type: Guarantee) => boolean) {
@@ -26,7 +29,7 @@ export class ListPast {
     this.#wants = wants;
   }
 
-  /** Notes what the session had read when it sent an append, whether or not the append surely happened. */
+  /** Records what the session had read when it invoked an append, whether or not the append was acknowledged. */
   sent(write: Write): void {
     const read = this.#last.get(write.session);
     if (read !== undefined) this.#read.set(write, read);
@@ -85,7 +88,7 @@ export class ListPast {
     this.#onSpine.set(look, common);
   }
 
-  /** Finds appends of one session that are in the wrong order, or with one missing between them. */
+  /** Finds appends by one session that are out of order or have a gap between them. */
   #swapped(look: Look, unseen: (write: Write) => boolean): Missed | undefined {
     const type = 'monotonic-writes';
     const newest = new Map<number, Write>();
@@ -102,7 +105,7 @@ export class ListPast {
     return undefined;
   }
 
-  /** Finds an append that stands before an element that its session had read earlier. */
+  /** Finds an append that precedes an element that its session had already read. */
   #early(look: Look): Missed | undefined {
     const type = 'writes-follow-reads';
     const common = this.#onSpine.get(look) ?? 0;
@@ -110,7 +113,7 @@ export class ListPast {
       const read = this.#read.get(write);
       if (read === undefined) continue;
       const { length } = read.saw;
-      // Almost always the earlier read is a prefix of this list.
+      // The earlier read is almost always a prefix of this list.
       if (length <= place && length <= common && this.#onSpine.get(read) === length) continue;
       this.work += length;
       const late = read.saw.find((w) => (this.#places.get(w) ?? Infinity) > place);

@@ -1,11 +1,11 @@
-/** The session guarantees, and what a read missed by them. */
+/** Defines the session guarantees and describes their violations. */
 import { said } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';
 import { keyAnomaly } from './property.ts';
 import type { Chains } from './session-chain.ts';
 import type { Look, Write } from './session-history.ts';
 
-/** From the weakest to the strongest. */
+/** The guarantees, from weakest to strongest. */
 export const GUARANTEES = [
   'read-your-writes',
   'monotonic-reads',
@@ -18,15 +18,15 @@ export type Guarantee = (typeof GUARANTEES)[number];
 
 export interface Missed {
   readonly type: Guarantee;
-  /** The write that should have been seen. */
+  /** The write that should have been observed. */
   readonly write: Write;
-  /** What was seen instead, an older write; undefined: none. */
+  /** The older write that was observed instead, if any. */
   readonly instead?: Write | undefined;
   readonly rule: 'missing' | 'again' | 'order' | 'follow';
   readonly through?: readonly Look[];
 }
 
-/** The anomaly: the operations that show it, and a sentence. */
+/** Builds the anomaly for a violation, with its operations and an explanation. */
 export function sessionAnomaly(look: Look, missed: Missed, chains: Chains): Anomaly {
   const { type, write, instead, rule, through = [] } = missed;
   const before = rule === 'missing' && instead !== undefined ? chains.between(instead, write) : [];
@@ -46,20 +46,20 @@ function sentence(look: Look, { type, write, instead, rule, through = [] }: Miss
   const by = `process ${look.call.invoke.process}`;
   const shows =
     instead === undefined
-      ? 'does not show it'
-      : `shows ${JSON.stringify(instead.value)}, which is older`;
+      ? 'does not observe it'
+      : `returned the older value ${JSON.stringify(instead.value)}`;
   switch (rule) {
     case 'again':
-      return `${by} saw ${JSON.stringify(instead?.value)}, then ${JSON.stringify(write.value)}, then the first one again in ${read}.`;
+      return `${by} read ${JSON.stringify(instead?.value)}, then ${JSON.stringify(write.value)}, and then the first value again in ${read}.`;
     case 'order':
-      return `${said(write.call)} came before ${said(instead?.call as Look['call'])} in its session, but ${read} shows the second without the first before it.`;
+      return `${said(write.call)} preceded ${said(instead?.call as Look['call'])} in its session, but ${read} contains the second without the first before it.`;
     case 'follow':
-      return `${said(instead?.call as Look['call'])} was sent after ${said(through[0]?.call as Look['call'])} had shown ${JSON.stringify(write.value)}, but ${read} shows it without that before it.`;
+      return `${said(instead?.call as Look['call'])} was invoked after ${said(through[0]?.call as Look['call'])} had observed ${JSON.stringify(write.value)}, but ${read} contains the new element without that one before it.`;
     case 'missing':
       if (type === 'read-your-writes')
         return `${by} had completed ${said(write.call)}, but its ${read} ${shows}.`;
       if (type === 'monotonic-reads')
-        return `${by} had seen ${said(write.call)} already, but its ${read} ${shows}.`;
-      return `${said(write.call)} lies in the past of what ${by} had done and seen before (the operations between tell how), but its ${read} ${shows}.`;
+        return `${by} had already observed ${said(write.call)}, but its ${read} ${shows}.`;
+      return `${said(write.call)} is in the causal past of ${by}, through the operations listed, but that process's ${read} ${shows}.`;
   }
 }

@@ -1,19 +1,22 @@
 /**
- * A *past*: how many operations of each session are known. It is a vector with an entry for every session of the
- * history, and an operation changes few entries. So it is stored as a tree that shares unchanged parts, and joining
- * two visits only the parts in which they differ. Sessions that ended long ago are mostly shared, so a step costs
- * about the logarithm of the number of sessions.
+ * A causal *past* is a vector clock that counts the known operations of each session. An operation changes few entries,
+ * so it is stored as a persistent tree, and a join visits only the subtrees that differ. Sessions that ended long ago
+ * are mostly shared, so a step costs about the logarithm of the number of sessions.
  */
 
-/** A leaf holds the counts of `WIDTH` sessions, an inner node has as many children; undefined: nothing is known. */
+/**
+ * A leaf holds the counts of `WIDTH` sessions, and an inner node has `WIDTH` children. Undefined stands for all zeros.
+ */
 export type Past = Int32Array | readonly Past[] | undefined;
 
 const BITS = 4;
 const WIDTH = 1 << BITS;
 
-/** Pasts over a number of sessions. They are immutable: every operation returns a new one, or an old one that fits. */
+/**
+ * Operations on the causal pasts for a fixed number of sessions. Pasts are immutable, and are reused where possible.
+ */
 export class Pasts {
-  /** Number of nodes visited or created, to limit the cost of a check. */
+  /** The number of nodes visited or created, which is used to limit the cost of a check. */
   work = 0;
   readonly #levels: number;
 
@@ -30,14 +33,14 @@ export class Pasts {
     return (node as Int32Array | undefined)?.[session & (WIDTH - 1)] ?? 0;
   }
 
-  /** The past in which at least `count` operations of the session are known. */
+  /** Returns the past with the session's count raised to at least `count`. */
   with(past: Past, session: number, count: number): Past {
     return this.count(past, session) >= count
       ? past
       : this.#with(past, this.#levels, session, count);
   }
 
-  /** Everything that is known in either past. Equal parts are taken from the second, so that more is shared. */
+  /** Returns the pointwise maximum of two pasts. Equal subtrees are taken from the second, to increase sharing. */
   join(a: Past, b: Past): Past {
     return this.#join(a, b, this.#levels);
   }

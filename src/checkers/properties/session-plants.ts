@@ -1,6 +1,6 @@
 /**
- * Copies of a history with one violated guarantee: a read shows nothing, though its session must know something of
- * the key. The copy ends with that read, so it costs little however long the history is.
+ * Builds self-check copies of a history in which one read returns nothing although its session must know of a write to
+ * the key. Each copy ends at that read, so it is cheap regardless of the history's length.
  */
 import { within } from '../../base/within.ts';
 import { type Call, type KeyName, asUnknown, isOk } from '../calls.ts';
@@ -9,23 +9,23 @@ import { type Look, type Sessions, isLook, isSure, sessionsOf } from './session-
 import type { Guarantee } from './session-missed.ts';
 
 /**
- * How a session knows of a key: by its own write (`own`), by an earlier read (`seen`), or from another session whose
- * later write it saw (`told`).
+ * How a session knows of a write to a key: it wrote it (`own`), read it (`seen`), or observed a later write by the
+ * session that wrote it (`indirect`).
  */
-type Knows = 'own' | 'seen' | 'told';
+type Knows = 'own' | 'seen' | 'indirect';
 
-/** Which guarantees each way matters for. */
+/** The guarantees that depend on each source of knowledge. */
 const ASKED: Readonly<Record<Knows, readonly Guarantee[]>> = {
   own: ['read-your-writes', 'pram', 'causal'],
   seen: ['monotonic-reads', 'pram', 'causal'],
-  told: ['pram', 'causal'],
+  indirect: ['pram', 'causal'],
 };
 
-/** One copy for each way in which a session can know of a key, each at the first possible read. */
+/** Returns one copy for each source of knowledge, mutating the first eligible read. */
 export function plantInSessions(calls: Calls, included: readonly Guarantee[]): readonly Calls[] {
   const sessions = sessionsOf(calls);
   if (typeof sessions === 'string') return [];
-  const wanted = (['own', 'seen', 'told'] as const).filter((how) =>
+  const wanted = (['own', 'seen', 'indirect'] as const).filter((how) =>
     ASKED[how].some((guarantee) => included.includes(guarantee)),
   );
   const found = firstLooks(sessions, wanted);
@@ -35,10 +35,12 @@ export function plantInSessions(calls: Calls, included: readonly Guarantee[]): r
   });
 }
 
-/** For each way, the first read that shows something of a key that its session knows of in this way. */
+/**
+ * Finds, for each source of knowledge, the first non-empty read of a key that its session knows of from that source.
+ */
 function firstLooks({ moments }: Sessions, wanted: readonly Knows[]): ReadonlyMap<Knows, Look> {
   const found = new Map<Knows, Look>();
-  const known: Record<Knows, Known> = { own: new Map(), seen: new Map(), told: new Map() };
+  const known: Record<Knows, Known> = { own: new Map(), seen: new Map(), indirect: new Map() };
   for (const moment of moments) {
     if (found.size === wanted.length) break;
     const { session, key, call } = moment;
@@ -52,15 +54,15 @@ function firstLooks({ moments }: Sessions, wanted: readonly Knows[]): ReadonlyMa
       for (const how of wanted)
         if (!found.has(how) && known[how].get(session)?.has(key) === true) found.set(how, moment);
     know(known.seen, session, key);
-    // Of all that the other session had surely written before, the first key is enough.
+    // The first key that the other session had definitely written earlier is enough.
     const [first] = known.own.get(last.session) ?? [];
     if (first !== undefined && first[1] < last.seq && last.session !== session)
-      know(known.told, session, first[0]);
+      know(known.indirect, session, first[0]);
   }
   return found;
 }
 
-/** By session: the keys that it knows of, in order, each with the step from which it knows. */
+/** For each session, the keys that it knows of, in order, each with the step at which it learned of them. */
 type Known = Map<number, Map<KeyName, number>>;
 
 function know(known: Known, session: number, key: KeyName, seq = 0): void {
@@ -71,7 +73,7 @@ function know(known: Known, session: number, key: KeyName, seq = 0): void {
   );
 }
 
-/** The history until a call returns; operations open then stay open. */
+/** Truncates the history at the return of a call. Operations that are open at that point become indeterminate. */
 function upTo(calls: Calls, last: Call): Calls {
   const all = calls.all.filter(({ call }) => call < last.ret);
   return { ...calls, all: all.map((call) => (call.ret > last.ret ? asUnknown(call) : call)) };

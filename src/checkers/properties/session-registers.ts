@@ -1,19 +1,19 @@
-/** Finds the weakest guarantee that a read of a register violates. */
+/** Finds the weakest guarantee that a register read violates. */
 import { within } from '../../base/within.ts';
 import type { Look, Write } from './session-history.ts';
 import type { Knowledge } from './session-knowledge.ts';
 import type { Guarantee, Missed } from './session-missed.ts';
 
-/** What is remembered of a register on which a guarantee may be violated. */
+/** The state kept for a register on which a guarantee may be violated. */
 export class RegisterPast {
-  /** Number of writes looked at, to limit the cost of the check. */
+  /** The number of writes examined, which is used to limit the cost of the check. */
   work = 0;
   readonly #knowledge: Knowledge;
   readonly #wants: (type: Guarantee) => boolean;
-  /** Acknowledged writes in the order in which they were sent: all of them, and those of each session. */
+  /** The acknowledged writes in invocation order, overall and per session. */
   readonly #sure: Write[] = [];
   readonly #own = new Map<number, Write[]>();
-  /** By session: its last read, and the last read that saw each write. */
+  /** For each session, its last read and its last read of each write. */
   readonly #looks = new Map<number, { last: Look; readonly seen: Map<Write | undefined, Look> }>();
 
   constructor(knowledge: Knowledge, wants: (type: Guarantee) => boolean) {
@@ -55,26 +55,26 @@ export class RegisterPast {
         older(saw, write) || (type === 'causal' && this.#knowledge.before(saw, write));
       const write =
         this.#knownBehind(look, type, behind) ??
-        // A write that was seen happened, even if it was never acknowledged.
+        // An observed write took effect even if it was never acknowledged.
         (before !== undefined && behind(before) ? before : undefined);
       if (write !== undefined) return { type, write, instead: saw, rule: 'missing' };
     }
     return undefined;
   }
 
-  /** A write that the session knows of and that is newer than the one it saw. */
+  /** Finds a write that the session knows of and that is newer than the one it observed. */
   #knownBehind(
     look: Look,
     type: 'pram' | 'causal',
     behind: (write: Write) => boolean,
   ): Write | undefined {
     const [saw] = look.saw;
-    // For PRAM only later writes of the same session are known to be newer.
+    // Under PRAM, only later writes from the same session are known to be newer.
     const writes =
       type === 'pram' && saw !== undefined ? (this.#own.get(saw.session) ?? []) : this.#sure;
     for (let i = writes.length - 1; i >= 0; i--) {
       const write = writes[i] as Write;
-      // The writes before it were sent earlier than the one that was seen, so they cannot be newer.
+      // The remaining writes were invoked before the observed one, so they cannot be newer.
       if (saw !== undefined && write.id <= saw.id) return undefined;
       this.work++;
       if (
@@ -88,12 +88,15 @@ export class RegisterPast {
   }
 }
 
-/** Is `saw` older than `write`? Known if both are of one session, or if `saw` is the initial value. */
+/**
+ * Returns whether `observed` is known to be older than `write`, because it is the initial value or earlier in the same
+ * session.
+ */
 function older(saw: Write | undefined, write: Write): boolean {
   return saw === undefined || (saw.session === write.session && saw.seq < write.seq);
 }
 
-/** The last write up to a position in its session, without the write of the reading operation itself. */
+/** Returns the last write up to a position in its session, excluding the reading operation's own write. */
 function lastUpTo(writes: readonly Write[], seq: number, look: Look): Write | undefined {
   let at = writes.length - 1;
   while (at >= 0 && ((writes[at] as Write).seq > seq || (writes[at] as Write).call === look.call))

@@ -1,6 +1,6 @@
 /**
- * Checks the evidence of a violated session guarantee by the definitions, from the operations that it names. Each one
- * must be a later operation of the same process as the one before it, or a read that shows what that one wrote.
+ * Verifies the evidence for a session guarantee violation directly from the definitions. Each operation in it must
+ * either follow the previous one in the same process or read what the previous one wrote.
  */
 import type { Value } from '../../base/operation.ts';
 import { type Call, isFailed, isOk } from '../calls.ts';
@@ -18,7 +18,7 @@ export function verifySession({ calls, anomaly, ops, last: read }: Evidence): st
       const [a, b, c] = ops as [Call, Call, Call];
       const order = later(a, b) && later(b, c) && sameKey(a, b) && sameKey(b, c);
       const again = text(seenBy(a)) === text(seenBy(c)) && text(seenBy(a)) !== text(seenBy(b));
-      return order && again ? undefined : 'it did not come, go and come again';
+      return order && again ? undefined : 'the value did not appear, disappear and reappear';
     }
     case 'order': {
       const [first, second] = ops as [Call, Call, Call];
@@ -31,31 +31,31 @@ export function verifySession({ calls, anomaly, ops, last: read }: Evidence): st
       return behind(first, second, read);
     }
     default:
-      return 'it follows no known rule';
+      return 'it matches no known rule';
   }
 }
 
 function missing(calls: Calls, ops: readonly Call[], at: number): string | undefined {
   const read = ops.at(-1) as Call;
   const write = ops[at];
-  if (write === undefined || !sameKey(write, read)) return 'the missed write is of another key';
+  if (write === undefined || !sameKey(write, read)) return 'the missed write is on a different key';
   const broken = ops.findIndex((op, i) => i > 0 && !linked(ops[i - 1] as Call, op));
   if (broken > 0)
-    return `operation ${ops[broken]?.invoke.index} does not follow from the one before`;
+    return `operation ${ops[broken]?.invoke.index} is not causally linked to the previous one`;
   if (isFailed(write)) return 'the missed write failed';
   const happened = isOk(write) || ops.slice(at + 1, -1).some((op) => shows(op, write));
-  if (!happened) return 'the missed write may not have happened';
+  if (!happened) return 'the missed write may not have taken effect';
   const saw = seenBy(read);
   if (Array.isArray(saw) || write.invoke.f === 'append')
-    return shows(read, write) ? 'the read shows it' : undefined;
+    return shows(read, write) ? 'the read observes it' : undefined;
   if (at === 0)
     return text(saw) === text(calls.header.initial ?? null)
       ? undefined
-      : 'the read does not show the initial value';
+      : 'the read does not return the initial value';
   const [older] = ops as [Call];
   return shows(read, older) && sameKey(older, write) && older !== write
     ? undefined
-    : 'the read does not show an older value';
+    : 'the read does not return an older value';
 }
 
 function stranger(calls: Calls, read: Call, value: Value): string | undefined {
@@ -74,11 +74,11 @@ function stranger(calls: Calls, read: Call, value: Value): string | undefined {
   return there && !known ? undefined : 'it was written';
 }
 
-/** Checks that a list shows `second` without `first` before it. */
+/** Verifies that a list contains `second` without `first` before it. */
 function behind(first: Call, second: Call, read: Call): string | undefined {
   const list = seenBy(read);
   if (!Array.isArray(list) || !sameKey(first, read) || !sameKey(second, read))
-    return 'it is no list of this key';
+    return 'the read is not a list from this key';
   const place = (call: Call): number => list.findIndex((e) => text(e as Value) === wrote(call));
   const [a, b] = [place(first), place(second)];
   return b >= 0 && (a < 0 || a > b) ? undefined : 'they are in order';
@@ -88,7 +88,7 @@ function linked(a: Call, b: Call): boolean {
   return later(a, b) || (sameKey(a, b) && shows(b, a));
 }
 
-/** Are the two calls of the same process, one after the other? */
+/** Returns whether `b` follows `a` in the same process. */
 function later(a: Call, b: Call): boolean {
   return a.invoke.process === b.invoke.process && a.ret < b.call;
 }
@@ -100,7 +100,7 @@ function shows(read: Call, write: Call): boolean {
   return holds(saw, value);
 }
 
-/** Is it the value with this text, or a list that holds it? */
+/** Returns whether the result is the serialized value or a list that contains it. */
 function holds(saw: Value | undefined, value: string | undefined): boolean {
   return text(saw) === value || (Array.isArray(saw) && saw.some((e) => text(e as Value) === value));
 }

@@ -1,9 +1,9 @@
 /**
- * A set that only grows, where each element is followed through all reads (Jepsen's `set-full`).
+ * Jepsen's `set-full` checker, which tracks each element of a grow-only set through all reads.
  *
- * An element is *known* once it is acknowledged, or once the first read that shows it has ended. If a read that
- * begins later does not show it, the element is *lost* if no later read shows it, else *stale*. `stableMs` is the
- * time from when it is known to the last read without it: 0 in a linearizable set.
+ * An element is *known* once its add is acknowledged or the first read that contains it completes. If a read that
+ * begins after that lacks it, the element is *stale* if a later read contains it and *lost* otherwise. `stableMs` is
+ * the time from when it became known to the last read that lacked it, which is 0 for a linearizable set.
  */
 import type { Value } from '../../base/operation.ts';
 import { within } from '../../base/within.ts';
@@ -28,21 +28,21 @@ import {
   keyAnomaly,
 } from './property.ts';
 
-/** Reports lost elements as anomalies; stale ones are only counted. */
+/** Reports lost elements as anomalies, and only counts stale ones. */
 export const setFull: Property = {
   name: 'set-full',
-  demands: 'no known element disappears for good; nothing that nobody added, nothing twice',
-  wants: 'It wants additions (add, append), and reads of the whole set after them.',
+  demands: 'no known element is permanently lost, and none is unexpected or duplicated',
+  wants: 'It requires adds (add or append) followed by reads of the whole set.',
   judge: (calls) => follow(calls, false),
   verify: verifyElement,
   plants: (calls) => plantMissing(calls, true),
 };
 
-/** As `set-full`, but reports stale elements too. */
+/** Like `set-full`, but also reports stale elements. */
 export const setFullLinearizable: Property = {
   ...setFull,
   name: 'set-full-linearizable',
-  demands: 'every read shows every element that was known when it began',
+  demands: 'every read contains every element that was known when it began',
   judge: (calls) => follow(calls, true),
   plants: (calls) => [...plantMissing(calls, true), ...plantMissing(calls, false)],
 };
@@ -94,10 +94,10 @@ function follow(calls: Calls, linearizable: boolean): Finding {
   };
 }
 
-/** For each element the last read (by its call) that does not show it. Linear in the size of the reads. */
+/** Finds, for each element, the last-invoked read that lacks it. This is linear in the total size of the reads. */
 function lastAbsences({ elements, reads }: ReadSet): Map<number | string, Call> {
   const absent = new Map<number | string, Call>();
-  // Elements that all later reads show. Each turn keeps those that this read shows too.
+  // Track the elements that all later reads contain, narrowing the list with each read.
   let open: readonly (number | string)[] = [...elements.keys()];
   for (const read of reads.toReversed()) {
     const still: (number | string)[] = [];
@@ -110,7 +110,7 @@ function lastAbsences({ elements, reads }: ReadSet): Map<number | string, Call> 
 }
 
 interface Presence {
-  /** The read with the element that ended first, and the one that began last. */
+  /** Of the reads that contain the element, the first to complete and the last to be invoked. */
   first: Call;
   last: Call;
 }
@@ -126,16 +126,15 @@ function presences({ reads }: ReadSet): Map<number | string, Presence> {
   return present;
 }
 
-/** The operation by which the element became known. */
+/** Returns the operation through which the element became known. */
 function knownOf({ acked }: Element, first: Call | undefined): Call | undefined {
   return acked !== undefined && acked.ret < (first?.ret ?? Infinity) ? acked : first;
 }
 
 function missed({ value }: Element, known: Call, read: Call, type: 'lost' | 'stale'): Anomaly {
-  const how = known.invoke.f === 'read' ? 'had shown it' : 'was acknowledged';
-  const then =
-    type === 'lost' ? 'and no read that began later shows it' : 'although a later one does';
-  const why = `${JSON.stringify(value)} was there: ${said(known)} ${how}. ${said(read)}, which began after that, does not show it, ${then}.`;
+  const how = known.invoke.f === 'read' ? 'observed it' : 'was acknowledged';
+  const then = type === 'lost' ? 'and neither does any later read' : 'although a later read does';
+  const why = `${JSON.stringify(value)} was in the set: ${said(known)} ${how}. ${said(read)}, which began after that, does not contain it, ${then}.`;
   return keyAnomaly(type, why, [known, read], { element: value });
 }
 
@@ -146,8 +145,8 @@ function verifyElement(evidence: Evidence): string | undefined {
   const element = anomaly.detail?.['element'] as Value;
   const wasThere =
     known.invoke.f === 'read' ? shows(known, element) : idOf(known.invoke.value) === idOf(element);
-  if (!wasThere || known.invoke.key !== read.invoke.key) return 'the element was not there';
-  if (shows(read, element)) return 'the read shows the element';
+  if (!wasThere || known.invoke.key !== read.invoke.key) return 'the element was not in the set';
+  if (shows(read, element)) return 'the read contains the element';
   const again = calls.all.some(
     (call) =>
       call.invoke.f === 'read' &&
@@ -158,10 +157,12 @@ function verifyElement(evidence: Evidence): string | undefined {
   );
   return again === (anomaly.type === 'stale')
     ? undefined
-    : 'it is lost, not stale, or the other way round';
+    : 'it is classified as lost but is stale, or vice versa';
 }
 
-/** A copy in which the last read lacks an element that was known; or, if `last` is false, the read before it. */
+/**
+ * Returns a copy in which a known element is missing from the last read, or from the one before it if `last` is false.
+ */
 function plantMissing(calls: Calls, last: boolean): Calls[] {
   const sets = readSets(calls);
   if (typeof sets === 'string') return [];

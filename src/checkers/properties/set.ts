@@ -1,9 +1,9 @@
 /**
- * A set that only grows, judged by its contents at the end: every acknowledged element must be there, and nothing
- * that nobody added (Jepsen's `set`).
+ * Jepsen's `set` checker, which examines the final contents of a grow-only set. They must include every acknowledged
+ * element and nothing that was never added.
  *
- * The end of a key is, on each node, the last read that began after the last acknowledged addition. If there is none,
- * it is the last read of all; then only elements that were acknowledged before it are expected.
+ * The final read of a key on each node is the last one that began after the last acknowledged add. If there is none,
+ * the last read overall is used, and only elements acknowledged before it are expected.
  */
 import { isOk, said } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';
@@ -20,8 +20,8 @@ import { type Calls, type Property, answering, cannotJudge, keyAnomaly } from '.
 
 export const setProperty: Property = {
   name: 'set',
-  demands: 'every acknowledged element is in the last reads, and nothing that nobody added',
-  wants: 'It wants acknowledged additions (add, append), and a read of the whole set after them.',
+  demands: 'the final reads contain every acknowledged element and no unexpected ones',
+  wants: 'It requires acknowledged adds (add or append) followed by a read of the whole set.',
 
   judge(calls) {
     const sets = readSets(calls);
@@ -51,15 +51,17 @@ export const setProperty: Property = {
     if (evidence.anomaly.type !== 'lost') return verifyStranger(evidence);
     const { first: add, last: read } = evidence;
     if (!isOk(add) || !isOk(read) || add.ret > read.call)
-      return 'the read did not begin after the addition';
-    if (add.invoke.key !== read.invoke.key) return 'they are of different keys';
-    return shows(read, add.invoke.value) ? 'the element is there' : undefined;
+      return 'the read did not begin after the add';
+    if (add.invoke.key !== read.invoke.key) return 'the operations are on different keys';
+    return shows(read, add.invoke.value) ? 'the element is present' : undefined;
   },
 
   plants: plantLost,
 };
 
-/** Two copies: in one a last read lacks an acknowledged element, in the other it has one that nobody added. */
+/**
+ * Returns two copies, in which a final read respectively lacks an acknowledged element and contains an unexpected one.
+ */
 function plantLost(calls: Calls): Calls[] {
   const sets = readSets(calls);
   if (typeof sets === 'string') return [];
@@ -67,7 +69,7 @@ function plantLost(calls: Calls): Calls[] {
     const [read] = lastReads(set);
     const lost = losing(calls, set, read);
     if (read === undefined || lost === undefined) continue;
-    const value = [...read.elements, 'planted: nobody added this'];
+    const value = [...read.elements, 'self-check: never added'];
     return [lost, answering(calls, read.call, { value })];
   }
   return [];
@@ -81,12 +83,12 @@ function lastReads({ elements, reads }: ReadSet): readonly SetRead[] {
   return last.size > 0 ? [...last.values()] : reads.slice(-1);
 }
 
-/** Anomalies for acknowledged elements that a last read does not show, by the ids of the elements. */
+/** Returns an anomaly for each acknowledged element that a final read lacks, keyed by element ID. */
 function missing({ elements }: ReadSet, read: SetRead): [number | string, Anomaly][] {
   const anomalies: [number | string, Anomaly][] = [];
   for (const [id, { value, acked }] of elements) {
     if (acked === undefined || acked.ret > read.call.call || read.times.has(id)) continue;
-    const why = `${said(acked)} was acknowledged, but ${said(read.call)}, which began later and is of the last ones, does not show it.`;
+    const why = `${said(acked)} was acknowledged, but the final ${said(read.call)}, which began later, does not contain it.`;
     anomalies.push([id, keyAnomaly('lost', why, [acked, read.call], { element: value })]);
   }
   return anomalies;

@@ -1,6 +1,6 @@
 /**
- * How many operations of each kind succeeded (Jepsen's `stats`). If one kind never succeeded it was not tested, and
- * the verdict is unknown, whatever the other kinds did.
+ * Jepsen's `stats` checker, which counts the outcomes of each operation type. A type that never succeeded was not
+ * tested, so the verdict is unknown regardless of the others.
  */
 import { isFailed, isOk } from '../calls.ts';
 import { within } from '../../base/within.ts';
@@ -8,8 +8,8 @@ import type { Property } from './property.ts';
 
 export const stats: Property = {
   name: 'stats',
-  demands: 'every kind of operation succeeded at least once',
-  wants: 'It wants operations.',
+  demands: 'every operation type succeeded at least once',
+  wants: 'It requires at least one operation.',
 
   judge({ all }) {
     const kinds = new Map<string, { ok: number; fail: number; info: number }>();
@@ -26,7 +26,7 @@ export const stats: Property = {
     const unfit = never
       .map(
         ([f, { fail, info }]) =>
-          `not one of ${fail + info} ${f} operations succeeded (${fail} failed, ${info} unknown)`,
+          `none of the ${fail + info} ${f} operations succeeded (${fail} failed, ${info} indeterminate)`,
       )
       .join('; ');
     return {
@@ -34,7 +34,7 @@ export const stats: Property = {
       keys: new Set(all.map(({ invoke }) => invoke.key)).size,
       anomalies: [],
       figures,
-      ...(never.length > 0 && { unfit: `${unfit}: nothing is known of them.` }),
+      ...(never.length > 0 && { unfit: `${unfit}, so they were not tested.` }),
     };
   },
 };

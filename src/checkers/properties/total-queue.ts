@@ -1,10 +1,9 @@
 /**
- * A queue where only the totals are judged (Jepsen's `total-queue`): what goes in comes out, once, in any order.
+ * Jepsen's `total-queue` checker. Every element that is enqueued must be dequeued exactly once, in any order.
  *
- * An acknowledged element is lost if no dequeue returned it, and at the end a dequeue (or `drain`) that began after
- * its enqueue found the queue empty. Each dequeue with unknown outcome may have taken one element, so losses are
- * certain only if more elements are missing than there are such dequeues. An element that was put in several times
- * counts as lost only if it never came out.
+ * An acknowledged element is lost if it was never dequeued although a later dequeue or `drain` found the queue empty.
+ * Each indeterminate dequeue may have removed one element, so losses are certain only if more elements are missing than
+ * there are such dequeues. An element that was enqueued several times is lost only if it was never dequeued at all.
  */
 import type { Value } from '../../base/operation.ts';
 import { within } from '../../base/within.ts';
@@ -14,9 +13,9 @@ import { type Property, answering, cannotJudge, keyAnomaly } from './property.ts
 
 export const totalQueue: Property = {
   name: 'total-queue',
-  demands: 'every acknowledged element comes out, none that nobody put in, none twice',
+  demands: 'every acknowledged element is dequeued, and none is unexpected or duplicated',
   wants:
-    'It wants enqueue and dequeue; for losses a dequeue at the end that finds it empty, or a drain.',
+    'It requires enqueues and dequeues and, to detect losses, a final drain or a dequeue that finds the queue empty.',
 
   judge({ all }) {
     const anomalies: Anomaly[] = [];
@@ -32,8 +31,7 @@ export const totalQueue: Property = {
     const queues = byKey(all);
     let observed = 0;
     const odd = all.find(({ invoke: { f } }) => !['enqueue', 'dequeue', 'drain'].includes(f));
-    if (odd !== undefined)
-      return cannotJudge(`${said(odd)} is neither enqueue nor dequeue nor drain.`);
+    if (odd !== undefined) return cannotJudge(`${said(odd)} is not an enqueue, dequeue or drain.`);
     for (const calls of queues.values()) {
       const queue = totals(calls);
       const missing = queue.drained === undefined ? [] : lostIn(queue, queue.drained);
@@ -65,8 +63,8 @@ export const totalQueue: Property = {
     const outs = own.filter((call) => times(call) > 0);
     if (anomaly.type === 'lost') {
       if (!isOk(add) || add.invoke.f !== 'enqueue' || !foundEmpty(last) || add.ret > last.call)
-        return 'the queue was not found empty later';
-      return outs.length === 0 ? undefined : 'somebody got it';
+        return 'the queue was not found empty afterwards';
+      return outs.length === 0 ? undefined : 'the element was dequeued';
     }
     const put = own.filter(
       (call) => call.invoke.f === 'enqueue' && !isFailed(call) && idOf(call.invoke.value) === id,
@@ -75,7 +73,7 @@ export const totalQueue: Property = {
       const out = outs.reduce((n, call) => n + (call.ret <= now ? times(call) : 0), 0);
       return out > put.filter(({ call }) => call < now).length;
     });
-    return tooOften ? undefined : 'it never came out more often than it had been put in';
+    return tooOften ? undefined : 'it was never dequeued more often than it had been enqueued';
   },
 
   plants(calls) {
@@ -84,17 +82,17 @@ export const totalQueue: Property = {
     );
     if (dequeue === undefined) return [];
     const other = more.find(({ invoke }) => invoke.key === dequeue.invoke.key);
-    const phantom = answering(calls, dequeue, { value: 'planted: nobody put this in' });
+    const phantom = answering(calls, dequeue, { value: 'self-check: never enqueued' });
     const twice = other && answering(calls, other, { value: taken(dequeue)[0] ?? null });
     const sound = twice !== undefined && this.judge(twice).anomalies.length > 0;
     return sound ? [phantom, twice] : [phantom];
   },
 };
 
-/** An element that came out. */
+/** An element that was dequeued. */
 interface Out {
   readonly value: Value;
-  /** Its dequeues in the order of their returns, and its enqueues in the order of their calls. */
+  /** The element's dequeues in completion order, and its enqueues in invocation order. */
   readonly calls: Call[];
   readonly put: readonly Call[];
 }
@@ -129,7 +127,7 @@ function totals(calls: readonly Call[]): Totals {
   };
 }
 
-/** The elements that a call took out. */
+/** Returns the elements that a call removed. */
 function taken(call: Call): readonly Value[] {
   if (!isOk(call)) return [];
   const value = call.end?.value ?? null;
@@ -137,7 +135,9 @@ function taken(call: Call): readonly Value[] {
   return call.invoke.f === 'drain' && Array.isArray(value) ? (value as readonly Value[]) : [];
 }
 
-/** Did it find the queue empty: a dequeue answered with nil or refused as empty, or a completed drain? */
+/**
+ * Returns whether the call found the queue empty: a completed drain, or a dequeue that returned nil or failed as empty.
+ */
 function foundEmpty(call: Call): boolean {
   if (call.invoke.f === 'drain') return isOk(call);
   if (call.invoke.f !== 'dequeue') return false;
@@ -146,7 +146,9 @@ function foundEmpty(call: Call): boolean {
     : isFailed(call) && /empty/.test(call.end?.error ?? '');
 }
 
-/** Elements that were acknowledged before the queue was found empty and that never came out. */
+/**
+ * Returns the enqueues that were acknowledged before the queue was found empty and whose elements were never dequeued.
+ */
 function lostIn({ acked, out }: Totals, drained: Call): Call[] {
   return acked.filter((add) => add.ret < drained.call && !out.has(idOf(add.invoke.value)));
 }
@@ -155,8 +157,8 @@ function lost(add: Call, drained: Call, missing: number, crashed: number): Anoma
   const though =
     crashed === 0
       ? ''
-      : ` (${missing} are missing; ${crashed} dequeues without a known outcome can have taken one each)`;
-  const why = `${said(add)} was acknowledged; ${said(drained)}, which began later, found the queue empty, and nobody got the element${though}.`;
+      : ` (${missing} are missing, and each of the ${crashed} indeterminate dequeues may have removed one)`;
+  const why = `${said(add)} was acknowledged and ${said(drained)}, which began later, found the queue empty, but the element was never dequeued${though}.`;
   return keyAnomaly('lost', why, [add, drained], { element: add.invoke.value });
 }
 
@@ -164,8 +166,8 @@ function surplus({ value: element, calls, put }: Out): Anomaly {
   const text = JSON.stringify(element);
   const why =
     put.length === 0
-      ? `${calls.map(said).join(' and ')} took out ${text}, which nobody put in, or which was refused.`
-      : `${text} came out more often than it had been put in by then: ${calls.map(said).join(', ')}; put in by ${put.map(said).join(', ')}.`;
+      ? `${calls.map(said).join(' and ')} returned ${text}, which was never enqueued or whose enqueue failed.`
+      : `${text} was dequeued more often than it had been enqueued: dequeued by ${calls.map(said).join(', ')}; enqueued by ${put.map(said).join(', ')}.`;
   const type = put.length === 0 ? 'unexpected' : 'duplicate';
   return keyAnomaly(type, why, [...put, ...calls], { element });
 }

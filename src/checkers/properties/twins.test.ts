@@ -1,4 +1,4 @@
-/** Each property against a slow twin that follows its definition pair by pair, on small random histories. */
+/** Compares each property with a slow reference implementation of its definition on small random histories. */
 import { describe, expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import type { Value } from '../../base/operation.ts';
@@ -17,7 +17,7 @@ interface Asked {
   readonly value: Value;
 }
 
-/** What clients ask, and what a shaky system answers: it may forget, or look at an older state. */
+/** A workload and a faulty system, which may lose updates or read stale state. */
 interface Shaky {
   ask(r: Random, n: number): Asked;
   answer(r: Random, asked: Asked, done: readonly Asked[]): { value?: Value; result?: Value };
@@ -49,7 +49,7 @@ function randomHistory(r: Random, { ask, answer }: Shaky): History {
   return { header: { hermes: 1 }, events, nemesis: [] };
 }
 
-/** Sometimes the whole past, sometimes a part of it. */
+/** Returns either all earlier operations or a random subset. */
 const past = (r: Random, done: readonly Asked[], f: string, key: number): Asked[] =>
   done
     .slice(0, r.chance(2, 3) ? done.length : r.below(done.length + 1))
@@ -95,13 +95,13 @@ const accounts: Shaky = {
     for (const { value } of past(r, done, 'transfer', 0)) {
       const [from, to, amount] = value as [number, number, number];
       balances[from] = (balances[from] as number) - amount;
-      // Now and then it is seen to leave, and not to arrive.
+      // Occasionally debit the source without crediting the destination.
       if (!r.chance(1, 30)) balances[to] = (balances[to] as number) + amount;
     }
     return { value: r.chance(1, 40) ? balances.slice(1) : balances };
   },
 };
-/** Key n is written once, by operation n; keys are read in pairs. */
+/** Key n is written once, by operation n. Keys are read in pairs. */
 const forks: Shaky = {
   ask(r, n) {
     if (r.chance(1, 2)) return { f: 'txn', key: 0, value: [['w', n, n]] };
@@ -137,14 +137,14 @@ const ok = (call: Call): boolean => call.end?.type === 'ok';
 const mayBe = (call: Call): boolean => call.end?.type !== 'fail';
 const list = (call: Call): readonly Value[] => call.end?.value as readonly Value[];
 
-/** Pairs of operations of one key. */
+/** Returns whether any pair of operations on one key satisfies `holds`. */
 function some(calls: Calls, holds: (a: Call, b: Call) => boolean): boolean {
   return calls.all.some((a) => calls.all.some((b) => a.invoke.key === b.invoke.key && holds(a, b)));
 }
 
 const readOf = (call: Call): boolean => call.invoke.f === 'read' && ok(call);
 
-/** In a read and nobody had tried to add it, or it failed; no element is added twice here. */
+/** Detects an element that was never added or whose add failed. These histories add no element twice. */
 const strange = (calls: Calls): boolean =>
   calls.all.some(
     (read) =>
@@ -162,7 +162,7 @@ const strange = (calls: Calls): boolean =>
       ),
   );
 
-/** A read that misses an element that was acknowledged, or seen to the end, before it began. */
+/** Detects a read that misses an element that was acknowledged or read before it began. */
 function misses(calls: Calls, alsoLater: boolean): boolean {
   return some(calls, (known, read) => {
     if (!ok(known) || !readOf(read) || known.ret > read.call) return false;
@@ -185,7 +185,7 @@ function misses(calls: Calls, alsoLater: boolean): boolean {
   });
 }
 
-/** What the twin says is wrong, by definition. */
+/** The reference implementation of each property, which returns whether it is violated. */
 const TWINS: readonly (readonly [name: string, shaky: Shaky, wrong: (calls: Calls) => boolean])[] =
   [
     ['set', lists, wrongAtTheEnd],
@@ -253,15 +253,15 @@ const TWINS: readonly (readonly [name: string, shaky: Shaky, wrong: (calls: Call
     ],
   ];
 
-/** The same session, later. */
+/** Returns whether `b` follows `a` in the same session. */
 const after = (a: Call, b: Call): boolean =>
   a.invoke.process === b.invoke.process && a.ret < b.call;
 
-/** No other read of the key lies between: what an earlier one saw and this did not is for monotonic reads. */
+/** Requires that no other read of the key lies in between. Regressions from earlier reads belong to monotonic reads. */
 const lastBefore = (calls: Calls, a: Call, b: Call): boolean =>
   !calls.all.some((c) => readOf(c) && c.invoke.key === a.invoke.key && after(a, c) && after(c, b));
 
-/** An append b is read without, or before, what must come first. */
+/** Detects a read that contains an append without, or before, an element that must precede it. */
 function outOfOrder(calls: Calls, first: (a: Call, b: Call) => readonly Value[]): boolean {
   return some(
     calls,
@@ -278,7 +278,7 @@ function outOfOrder(calls: Calls, first: (a: Call, b: Call) => readonly Value[])
   );
 }
 
-/** The last read of a key (after the last acknowledged addition, if there is one) lacks one, or shows a strange one. */
+/** Detects a lost or unexpected element in the final read of a key. */
 function wrongAtTheEnd(calls: Calls): boolean {
   return [0, 1].some((key) => {
     const own = calls.all.filter(({ invoke }) => invoke.key === key);
@@ -336,7 +336,7 @@ const strangeRegisters = (calls: Calls): boolean =>
     (r) => readOf(r) && r.end?.value !== null && (writerOf(calls, r)?.call ?? Infinity) > r.ret,
   );
 
-/** One value, then another, then the first one again; or the initial one after another. */
+/** Detects a value that reappears after another, or the initial value after a write. */
 function backwards(calls: Calls): boolean {
   const reads = calls.all.filter(readOf);
   const value = (call: Call): Value | undefined => call.end?.value;
@@ -351,7 +351,7 @@ function backwards(calls: Calls): boolean {
   );
 }
 
-/** A read lacks an element that lies in its past, or an order is wrong. The past is closed by brute force. */
+/** Detects a list read that lacks an element in its past or has a wrong order. The past is computed by brute force. */
 function listsBreak(calls: Calls, how: 'pram' | 'causal'): boolean {
   if (strange(calls)) return true;
   const { all } = calls;
@@ -412,7 +412,7 @@ function outOfBounds({ all }: Calls): boolean {
   return all.some((call) => {
     const saw = call.invoke.f === 'read' ? call.end?.value : call.end?.result;
     if (!ok(call) || saw === undefined) return false;
-    // Every subset of what may have happened, with all of what must.
+    // Combine the required adds with every subset of the optional ones.
     const others = all.filter(
       (a) =>
         a !== call &&
@@ -459,7 +459,7 @@ function wrongTotal({ all }: Calls): boolean {
   return strangeOut || twice || lost.length > crashed.length;
 }
 
-/** The bad patterns over a relation that is closed by brute force. */
+/** Detects the bad patterns, using a transitive closure computed by brute force. */
 function registersBreak({ all }: Calls, how: 'own' | 'pram' | 'causal'): boolean {
   const writer = (read: Call): Call | undefined =>
     all.find(
@@ -479,7 +479,7 @@ function registersBreak({ all }: Calls, how: 'own' | 'pram' | 'causal'): boolean
     for (const a of all)
       if (closed.get(a)?.has(k)) for (const b of closed.get(k) ?? []) closed.get(a)?.add(b);
   const before = (a: Call, b: Call): boolean => closed.get(a)?.has(b) === true;
-  /** Does w lie in what the session of r must have by then? */
+  /** Returns whether `w` is in the past that the session of `r` must know. */
   const must = (w: Call, r: Call): boolean => {
     if (how === 'own') return ok(w) && after(w, r);
     if (how === 'causal') return before(w, r);
@@ -503,7 +503,7 @@ function registersBreak({ all }: Calls, how: 'own' | 'pram' | 'causal'): boolean
         older(writer(r), w),
     ),
   );
-  // Monotonic reads: one value, then another, then the first one again.
+  // Monotonic reads are violated if a value reappears after another.
   const again = reads.some((a) =>
     reads.some((b) =>
       reads.some(
@@ -521,7 +521,7 @@ function registersBreak({ all }: Calls, how: 'own' | 'pram' | 'causal'): boolean
 }
 
 describe.each(TWINS)('%s (%#)', (name, shaky, wrong) => {
-  test('agrees with its twin', () => {
+  test('agrees with the reference implementation', () => {
     const r = random(20);
     const seen = { true: 0, false: 0 };
     for (let i = 0; i < HISTORIES; i++) {

@@ -1,6 +1,6 @@
 /**
- * Identifiers that must never be given out twice (Jepsen's `unique-ids`): the answers of `generate`, or those of
- * `add` with a positive number on one key.
+ * Jepsen's `unique-ids` checker. No ID may be issued twice, where an ID is the result of a `generate` or of a positive
+ * `add` on one key.
  */
 import { within } from '../../base/within.ts';
 import { type Call, type Id, type KeyName, idOf, isOk, said } from '../calls.ts';
@@ -15,15 +15,13 @@ interface Given {
 
 export const uniqueIds: Property = {
   name: 'unique-ids',
-  demands: 'no identifier is given out twice',
-  wants: 'It wants at least two identifiers: answers of generate, or of add on one key.',
+  demands: 'no ID is issued twice',
+  wants: 'It requires at least two IDs, returned by generate or by add on one key.',
 
   judge(calls) {
     const odd = calls.all.find((call) => !fits(call));
     if (odd !== undefined)
-      return cannotJudge(
-        `${said(odd)} neither generates an identifier nor adds a positive number.`,
-      );
+      return cannotJudge(`${said(odd)} neither generates an ID nor adds a positive number.`);
     const given = givenOut(calls);
     const first = new Map<KeyName, Map<Id, Given>>();
     const anomalies: Anomaly[] = [];
@@ -39,15 +37,15 @@ export const uniqueIds: Property = {
       acknowledged: given.length,
       duplicates: anomalies.length,
     };
-    // The first identifier of a key cannot be a duplicate.
+    // The first ID of a key cannot be a duplicate.
     return { observed: given.length - keys, keys, anomalies, figures };
   },
 
   verify({ first: a, last: b }) {
-    if (a === b) return 'it does not name two operations';
+    if (a === b) return 'it does not refer to two operations';
     const [one, other] = [idIn(a), idIn(b)];
     const same = JSON.stringify(one) === JSON.stringify(other) && a.invoke.key === b.invoke.key;
-    return one !== undefined && same ? undefined : 'they were answered with different identifiers';
+    return one !== undefined && same ? undefined : 'the operations returned different IDs';
   },
 
   plants(calls) {
@@ -74,7 +72,7 @@ function givenOut({ all }: Calls): Given[] {
     .filter((one): one is Given => one.id !== undefined);
 }
 
-/** The identifier that a call was answered with; undefined: none. */
+/** Returns the ID that a call returned, if any. */
 function idIn(call: Call): Value | undefined {
   if (!isOk(call)) return undefined;
   const { value, result } = call.end as NonNullable<Call['end']>;
@@ -83,6 +81,6 @@ function idIn(call: Call): Value | undefined {
 }
 
 function twice(a: Given, b: Given): Anomaly {
-  const why = `${said(a.call)} and ${said(b.call)} were both answered with ${JSON.stringify(b.id)}.`;
+  const why = `${said(a.call)} and ${said(b.call)} both returned ${JSON.stringify(b.id)}.`;
   return keyAnomaly('duplicate-id', why, [a.call, b.call]);
 }

@@ -1,11 +1,11 @@
 /**
- * Watches with the guarantees of etcd: changes come in the order of their revisions, each once, none between two
- * others is left out, and those of one revision come together. A bookmark says that all changes up to a revision have
- * come.
+ * Checks etcd's watch guarantees. Changes must be delivered in revision order, exactly once and without gaps, and the
+ * changes of one revision must be delivered together. A progress notification states that all changes up to a revision
+ * have been delivered.
  *
- * `put` writes a value to a key; its answer is the revision of the change, or nothing if nothing changed. To write
- * several keys at once the value is `[[key, value], …]`. `watch` takes the first revision; its answer is the list of
- * changes from there on, `[revision, key, value]`, with bookmarks `[revision]` between them.
+ * `put` writes a value to a key and returns the revision of the change, or nothing if nothing changed. A value of the
+ * form `[[key, value], …]` writes several keys at once. `watch` takes the starting revision and returns the changes
+ * from there on as `[revision, key, value]`, interleaved with progress notifications `[revision]`.
  */
 import type { Value } from '../../base/operation.ts';
 import { type Call, idOf, isFailed, isOk, said } from '../calls.ts';
@@ -15,7 +15,7 @@ import { type Calls, type Property, anomalyOf, answering } from './property.ts';
 type Change = readonly [revision: number, key: Value, value: Value];
 type Bookmark = readonly [revision: number];
 
-/** The changes of a revision, and the operation that shows them. */
+/** The changes of one revision, and the operation that reveals them. */
 interface Known {
   readonly call: Call;
   readonly changes: readonly Change[];
@@ -23,8 +23,8 @@ interface Known {
 
 export const watch: Property = {
   name: 'watch',
-  demands: 'watchers see every change once, in order, and none is left out',
-  wants: 'It wants operations put and watch that are answered with revisions.',
+  demands: 'watchers receive every change exactly once and in order',
+  wants: 'It requires put and watch operations that return revisions.',
 
   judge(calls) {
     const known = knownOf(calls);
@@ -46,30 +46,30 @@ export const watch: Property = {
 
   verify({ calls, anomaly, first: call, last: other }) {
     const answer = answerOf(call);
-    if (answer === undefined) return 'it names no watch';
+    if (answer === undefined) return 'it does not refer to a watch';
     if (anomaly.type === 'disordered-event')
-      return breakIn(call) === -1 ? 'all of its changes rise' : undefined;
+      return breakIn(call) === -1 ? 'its revisions are in order' : undefined;
     const own = changesOf(call);
     const isWritten = ([, ...change]: Change): boolean =>
       calls.all.some(
         (each) => isPut(each) && writesOf(each).some((write) => idOf(write) === idOf(change)),
       );
     if (anomaly.type === 'unexpected')
-      return own.every(isWritten) ? 'all of it was written' : undefined;
+      return own.every(isWritten) ? 'every change was written' : undefined;
     const theirs = changesOf(other);
     const last = answer.at(-1)?.[0] ?? 0;
     const broken =
       anomaly.type === 'lost-event'
         ? theirs.some((each) => each[0] >= fromOf(call) && each[0] <= last && !has(own, each))
         : own.some((each) => theirs.some(([at]) => at === each[0]) && !has(theirs, each));
-    return broken ? undefined : 'the two agree';
+    return broken ? undefined : 'the two operations agree';
   },
 
   plants(calls) {
     const known = knownOf(calls);
     for (const call of calls.all) {
       const answer = answerOf(call) ?? [];
-      // A change that another operation shows too.
+      // Pick a change that another operation also reveals.
       const at = answer.findIndex(
         (each, i) => isChange(each) && i < answer.length - 1 && known.get(each[0])?.call !== call,
       );
@@ -95,7 +95,7 @@ function has(changes: readonly Change[], change: Change): boolean {
   return changes.some((each) => idOf(each) === idOf(change));
 }
 
-/** The answer of a watch; undefined: the call is not a watch, or has no answer of this form. */
+/** Returns the events that a watch received, or undefined if the call is not a watch with such a result. */
 function answerOf(call: Call): readonly (Change | Bookmark)[] | undefined {
   const result = isOk(call) && call.invoke.f === 'watch' ? call.end?.result : undefined;
   if (!Array.isArray(result)) return undefined;
@@ -110,14 +110,14 @@ function isPut(call: Call): boolean {
   return call.invoke.f === 'put' && !isFailed(call);
 }
 
-/** Keys and values that the call may have written. */
+/** Returns the keys and values that the call may have written. */
 function writesOf({ invoke: { key, value } }: Call): readonly (readonly [Value, Value])[] {
   return Array.isArray(value) && value.every(Array.isArray)
     ? (value as unknown as readonly (readonly [Value, Value])[])
     : [[key ?? null, value]];
 }
 
-/** The changes that an operation proves. */
+/** Returns the changes that an operation reveals. */
 function changesOf(call: Call): readonly Change[] {
   const revision = call.end?.result;
   if (isPut(call) && isOk(call) && typeof revision === 'number')
@@ -125,7 +125,7 @@ function changesOf(call: Call): readonly Change[] {
   return (answerOf(call) ?? []).filter(isChange);
 }
 
-/** What is known of each revision, preferably from the `put` that made it. */
+/** Collects the changes of each revision, preferring the `put` that created it as the source. */
 function knownOf({ all }: Calls): ReadonlyMap<number, Known> {
   const known = new Map<number, Known>();
   for (const call of [...all.filter(isPut), ...all.filter((each) => !isPut(each))])
@@ -134,13 +134,16 @@ function knownOf({ all }: Calls): ReadonlyMap<number, Known> {
   return known;
 }
 
-/** Index in the answer at which the order is violated; −1: nowhere. */
+/** Returns the index of the first out-of-order event, or −1. */
 function breakIn(call: Call): number {
   const answer = answerOf(call) ?? [];
   return answer.findIndex((each, i) => !follows(answer[i - 1] ?? [fromOf(call) - 1], each));
 }
 
-/** May `next` follow `before`? Keys may share a revision, but nothing of it may come after its bookmark. */
+/**
+ * Returns whether `next` may follow `before`. Different keys may share a revision, but none of its changes may follow
+ * its progress notification.
+ */
 function follows(before: Change | Bookmark, next: Change | Bookmark): boolean {
   if (next[0] !== before[0]) return next[0] > before[0];
   return !isChange(next) || (isChange(before) && idOf(before[1]) !== idOf(next[1]));
@@ -153,9 +156,9 @@ function outOfOrder(call: Call): Anomaly[] {
   if (each === undefined) return [];
   const before = answer[at - 1];
   const [what, was] = [each, before].map(
-    (one) => one && `${isChange(one) ? 'revision' : 'a bookmark at'} ${one[0]}`,
+    (one) => one && `${isChange(one) ? 'revision' : 'a progress notification at'} ${one[0]}`,
   );
-  const why = was === undefined ? `began with ${what}` : `showed ${what} after ${was}`;
+  const why = was === undefined ? `began with ${what}` : `received ${what} after ${was}`;
   return [anomalyOf('disordered-event', `${said(call)} ${why}.`, [call])];
 }
 
@@ -166,19 +169,19 @@ function strange(
 ): Anomaly[] {
   for (const change of changesOf(call)) {
     const [revision, key, value] = change;
-    const shown = `${said(call)} showed ${JSON.stringify(value)} at key ${JSON.stringify(key)} in revision ${revision}`;
+    const shown = `${said(call)} received ${JSON.stringify(value)} for key ${JSON.stringify(key)} at revision ${revision}`;
     if (!written.has(idOf([key, value])))
-      return [anomalyOf('unexpected', `${shown}, which nobody wrote there.`, [call])];
+      return [anomalyOf('unexpected', `${shown}, but that value was never written to it.`, [call])];
     const other = known.get(revision) as Known;
     if (!has(other.changes, change)) {
-      const why = `${shown}; ${said(other.call)} was another change of that revision.`;
+      const why = `${shown}, but ${said(other.call)} reports a different change at that revision.`;
       return [anomalyOf('different-event', why, [call, other.call])];
     }
   }
   return [];
 }
 
-/** The first revision that the watch left out, in whole or in part, although others show it. */
+/** Reports the first revision that the watch skipped, wholly or partly, although another operation reveals it. */
 function leftOut(
   call: Call,
   known: ReadonlyMap<number, Known>,
@@ -195,6 +198,6 @@ function leftOut(
   if (first === undefined) return [];
   const { call: other } = known.get(first) as Known;
   const more = missing.length === 1 ? '' : `, and ${missing.length - 1} more`;
-  const why = `${said(call)} came to revision ${last} and left out revision ${first}, which ${said(other)} proves${more}.`;
+  const why = `${said(call)} reached revision ${last} but skipped revision ${first}, which ${said(other)} reported${more}.`;
   return [anomalyOf('lost-event', why, [call, other])];
 }

@@ -1,4 +1,4 @@
-/** The characters that both notations are made of, as bytes. */
+/** Byte constants and scanning helpers shared by the JSON and EDN readers. */
 export const BLANK = 0x20;
 export const POINT = 0x2e;
 export const MINUS = 0x2d;
@@ -14,13 +14,13 @@ export const COLON = 0x3a;
 export const SEMICOLON = 0x3b;
 export const BAR = 0x7c;
 
-/** What ends a word of EDN, and a number in both: 1. */
+/** A lookup table that is 1 for the bytes that end an EDN symbol, or a number in either format. */
 export const DELIMITER = new Uint8Array(256);
 for (const c of Buffer.from(' ,\t\r\n()[]{}";')) DELIMITER[c] = 1;
 
 /**
- * One after the text between quotes that begins there; 0: it has escapes, does not end, or begins with a colon,
- * which some take for that of a keyword.
+ * Returns the offset after the quoted string at `from`. Returns 0 if the string has escapes, is unterminated, or starts
+ * with a colon and may therefore represent a keyword.
  */
 export function textEnd(b: Buffer, from: number): number {
   if (b[from + 1] === COLON) return 0;
@@ -31,7 +31,7 @@ export function textEnd(b: Buffer, from: number): number {
   }
 }
 
-/** What a label is made of. An e does not count as a letter: numbers have it too. */
+/** The character classes of a label. The letter e is not counted as a letter because numbers can contain it. */
 const [MARK, DIGIT, LETTER] = [1, 2, 4];
 const IN_LABEL = Uint8Array.from({ length: 256 }, (_, code) => {
   const c = String.fromCharCode(code);
@@ -39,8 +39,8 @@ const IN_LABEL = Uint8Array.from({ length: 256 }, (_, code) => {
 });
 
 /**
- * One after the label that begins there, as `k12`, `user:7` or a UUID; 0: there is none. With letters and digits both
- * it is no number, and no word that means something.
+ * Returns the offset after the label at `from`, such as `k12`, `user:7` or a UUID, or 0 if there is none. A label has
+ * both letters and digits, so it is neither a number nor a reserved word.
  */
 export function labelEnd(b: Buffer, from: number): number {
   let [p, met] = [from, MARK];
@@ -53,14 +53,14 @@ export function isDigit(c: number | undefined): boolean {
   return c !== undefined && c >= 0x30 && c <= 0x39;
 }
 
-/** One after the point that stands there and its digits; the same place if there are none. */
+/** Returns the offset after the decimal point and digits at `from`, or `from` if there are none. */
 export function fractionEnd(b: Buffer, from: number): number {
   let p = from + 1;
   while (b[from] === POINT && isDigit(b[p])) p++;
   return p > from + 1 ? p : from;
 }
 
-/** One after the end of the list, or of what has other brackets, that begins there; 0: it does not end. */
+/** Returns the offset after the bracketed value at `from`, or 0 if it is unterminated. */
 export function valueEnd(
   bytes: Buffer,
   from: number,

@@ -1,4 +1,4 @@
-/** The second reading of a history that was packed: of millions of events only a few, as objects. */
+/** Collects a few selected events as objects during a second pass over a history that was read into columns. */
 import { HistoryParser } from '../history-parser.ts';
 import type { HistoryEvent } from '../event.ts';
 import { OpenOperations } from './open-operations.ts';
@@ -8,28 +8,31 @@ export class EventPicker {
   readonly #wanted: ReadonlySet<number>;
   readonly #parser: HistoryParser;
   readonly #open = new OpenOperations();
-  /** Invocations that were not met yet, and operations that were not whole. */
+  /** The number of wanted invocations not yet seen, and of wanted operations not yet complete. */
   #unmet: number;
   #missing: number;
 
-  /** `wanted`: event numbers of invocations; their completions come with them. `name` stands in messages. */
+  /**
+   * `wanted` holds the event indices of invocations, whose completions are also collected. `name` is used in error
+   * messages.
+   */
   constructor(wanted: ReadonlySet<number>, name: string) {
     this.#wanted = wanted;
     this.#unmet = this.#missing = wanted.size;
     this.#parser = new HistoryParser({ name, foreign: true });
   }
 
-  /** All invocations that are wanted were there. */
+  /** Whether all wanted invocations have been seen. */
   get complete(): boolean {
     return this.#unmet === 0;
   }
 
-  /** All that is wanted was taken. */
+  /** Whether all wanted operations have been collected, including their completions. */
   get done(): boolean {
     return this.#missing === 0;
   }
 
-  /** Is it one of them? Asked once about each event, in order. */
+  /** Returns whether the event is wanted. It must be called exactly once per event, in order. */
   wants({ process, type }: Scanned, event: number): boolean {
     if (type === INVOKE) {
       if (!this.#wanted.has(event)) return false;

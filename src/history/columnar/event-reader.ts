@@ -1,7 +1,7 @@
 /**
- * Reads the events of a file into columns, without an object or a string per event: where they stand the reader of
- * each notation knows, what they mean the shapes that were learned from its full parser. What cannot be packed is
- * refused, and the ordinary reader says what is wrong.
+ * Reads the events of a file into columns without allocating an object or string per event. A subclass for each format
+ * finds the event boundaries, and templates learned from the format's full parser extract the fields. Unsupported input
+ * is declined, and the general reader then handles it or reports the error.
  */
 import type { FinalSample, HistoryHeader } from '../event.ts';
 import { isSample, isValue, liftedNote, nemesisEvent } from '../history-parser.ts';
@@ -18,15 +18,18 @@ import type { TxnBuilder } from './txn-builder.ts';
 import { TxnIntake } from './txn-intake.ts';
 import { NIL, NONE } from './values.ts';
 
-/** Events that are learned from at once; after more each has to wait for as many again. */
+/**
+ * The number of templates that are learned immediately. Beyond this, learning backs off for an increasing number of
+ * events.
+ */
 const LEARNED_AT_ONCE = 200;
 
 export interface ReaderOptions {
   readonly notation: 'json' | 'edn' | 'table';
   readonly packer: Packer;
-  /** It is a history of transactions, which go there. */
+  /** The destination for a transactional history. */
   readonly columns?: TxnBuilder | undefined;
-  /** Takes a few of the events, and nothing else is kept. */
+  /** If set, only the events that the picker selects are kept. */
   readonly picker: EventPicker | undefined;
 }
 
@@ -34,13 +37,13 @@ export abstract class EventReader {
   protected readonly isEdn: boolean;
   readonly #isTable: boolean;
   readonly packer: Packer;
-  /** Where the micro-operations of a history of transactions go. */
+  /** The destination for the micro-operations of a transactional history. */
   readonly txns: TxnIntake | undefined;
   protected bytes: Buffer = Buffer.alloc(0);
   protected at = 0;
-  /** Are shapes learned? */
+  /** Whether templates are learned. */
   protected learns = true;
-  /** Nanoseconds that a time counts; undefined: 1. */
+  /** The length of one time unit in nanoseconds. Defaults to 1. */
   protected tick: number | undefined;
   readonly #picker: EventPicker | undefined;
   readonly #event = noEvent();
@@ -66,14 +69,14 @@ export abstract class EventReader {
     );
   }
 
-  /** Number of the event that was taken last. */
+  /** The index of the last event consumed. */
   get lastIndex(): number {
     return this.#lastIndex;
   }
 
   /**
-   * Takes what is whole of these bytes and answers how many they were; −1: refused. `last`: nothing
-   * follows; an event that is not whole then is a torn end.
+   * Consumes all complete events and returns the number of bytes used, or −1 if the input is unsupported. If `last` is
+   * set, no more input follows, and an incomplete event counts as a truncated tail.
    */
   scan(given: Buffer, last: boolean): number {
     const bytes = withSlack(given);
@@ -90,16 +93,19 @@ export abstract class EventReader {
 
   protected abstract events(last: boolean): number;
 
-  /** The full parser of the notation; undefined: it is no event. */
+  /** Parses one event with the format's full parser, or returns undefined if the text is not an event. */
   protected abstract parse(text: string): Record<string, unknown> | undefined;
 
   protected torn(line: number): void {
     this.packer.notes.push(
-      `line ${line} is torn (the recorder was stopped while writing it) and was left out`,
+      `line ${line} is truncated (the recorder was stopped while writing it) and was skipped`,
     );
   }
 
-  /** Takes the event that begins here, if its shape is known: the ends of lines in it. −1: it is not; −2: it cannot be packed. */
+  /**
+   * Consumes the next event if it matches a template, and returns the number of newlines in it. Returns −1 if no
+   * template matches and −2 if the event is unsupported.
+   */
   protected known(): number {
     const from = this.at;
     const end = this.#shapes.match(from, this.#event);
@@ -108,18 +114,18 @@ export abstract class EventReader {
     return this.take(this.#event, from) ? this.#shapes.lines : -2;
   }
 
-  /** Takes the event between these places by the full parser; false: it cannot be packed. */
+  /** Consumes the event in the given range with the full parser. Returns false if it is unsupported. */
   protected unknown(from: number, to: number): boolean {
     this.at = to;
     const record = this.parse(this.bytes.toString('utf8', from, to));
     return record !== undefined && this.record(record, from, to);
   }
 
-  /** The same of one that was parsed. */
+  /** Consumes an event that has already been parsed. Returns false if it is unsupported. */
   protected record(record: Record<string, unknown>, from: number, to: number): boolean {
     const { process, value = null } = record;
     if (process === 'nemesis' || process === 'final') return this.#other(record);
-    // Micro-operations are read where they stand, and nobody asks the picker for values.
+    // Micro-operations are read in place, and the picker does not need values.
     const apart =
       (this.#picker !== undefined && !this.#isTable) || (this.txns !== undefined && value !== null);
     const event = scannedOf(apart ? { ...record, value: null } : record, this.packer, this.packer);
@@ -147,7 +153,7 @@ export abstract class EventReader {
     return shape !== undefined && this.#shapes.add(shape);
   }
 
-  /** An event is complete; false: it cannot be packed. */
+  /** Processes a fully scanned event. Returns false if it is unsupported. */
   protected take(event: Scanned, from: number): boolean {
     if (!this.#stamp(event.index, event.time)) return false;
     const { txns, packer } = this;
@@ -163,7 +169,7 @@ export abstract class EventReader {
     return txns.add(event, this.#lastIndex);
   }
 
-  /** The record of the event that was read from there. */
+  /** Parses the event that was just scanned from offset `from` into a record. */
   protected recordAt(from: number, _event: Scanned): Record<string, unknown> | undefined {
     return this.parse(this.bytes.toString('utf8', from, this.at));
   }
@@ -177,12 +183,12 @@ export abstract class EventReader {
     return true;
   }
 
-  /** That of the last event, in nanoseconds. */
+  /** The time of the last event, in nanoseconds. */
   get #time(): number {
     return this.#lastTime * (this.tick ?? 1);
   }
 
-  /** Number and time, as the ordinary reader takes them. */
+  /** Advances the index and time by the same rules as the general reader. */
   #stamp(index: number, time: number): boolean {
     const { foreign } = this.packer;
     if (index > this.#lastIndex) this.#lastIndex = index;
@@ -190,14 +196,14 @@ export abstract class EventReader {
     else return false;
     if (time >= this.#lastTime) this.#lastTime = time;
     else if (!Number.isNaN(time)) {
-      // Where the times of a table go back its events are put in order.
+      // A table whose times decrease has to be sorted, which only the general reader does.
       if (!foreign || this.#isTable) return false;
       this.#lifted++;
     }
     return true;
   }
 
-  /** What the nemesis did, or what a replica held at the end. */
+  /** Handles a nemesis event or a replica's final state. */
   #other(json: Record<string, unknown>): boolean {
     const stamps = stampsOf(json, this.packer.foreign, this.packer.longTimes);
     if (stamps === undefined || !this.#stamp(...stamps) || isSample(json)) return false;
@@ -215,7 +221,7 @@ export abstract class EventReader {
     return true;
   }
 
-  /** The first line of a file of ours; false: it is no such line, or stands elsewhere. */
+  /** Handles the header of a native history. Returns false if it is invalid or not on the first line. */
   protected header(json: Record<string, unknown>): boolean {
     if (this.packer.line !== 1 || json['hermes'] !== 1) return false;
     if ('initial' in json && !isValue(json['initial'])) return false;

@@ -1,4 +1,4 @@
-/** Reads maps of EDN, as Jepsen writes them, or of JSON, as elle-cli reads them, whatever stands around them. */
+/** Reads a sequence of maps, in Jepsen's EDN or in the JSON that elle-cli accepts, ignoring any enclosing brackets. */
 import { ednRecord, isTorn } from '../formats/edn-events.ts';
 import { formAt } from '../formats/edn.ts';
 import { jsonRecord, parseRecord } from '../formats/json-events.ts';
@@ -17,14 +17,14 @@ import {
 import { EventReader } from './event-reader.ts';
 
 const HASH = 0x23;
-/** Longer events are left to the ordinary reader: what is not whole is looked at again with each block. */
+/** Longer events are left to the general reader, because an incomplete event is rescanned with every new block. */
 const LENGTH_MAX = 1 << 24;
-/** What may stand between events, comments excepted: blanks, and the brackets around all of them. */
+/** The bytes other than comments that may appear between events: whitespace and the enclosing brackets. */
 const AROUND = new Uint8Array(256);
 for (const c of Buffer.from(' ,\t\r\n[]')) AROUND[c] = 1;
 const AROUND_EDN = AROUND.slice();
 for (const c of Buffer.from('()')) AROUND_EDN[c] = 1;
-/** The bracket that a closing one closes. */
+/** Maps each closing bracket to its opening bracket. */
 const OPENED: Readonly<Record<number, number>> = {
   [CLOSE_LIST]: OPEN_LIST,
   [CLOSE_MAP]: OPEN_MAP,
@@ -32,7 +32,7 @@ const OPENED: Readonly<Record<number, number>> = {
 };
 
 export class FormReader extends EventReader {
-  /** Open ones of the form at hand. */
+  /** The stack of open brackets in the current form. */
   readonly #brackets: number[] = [];
 
   protected override events(last: boolean): number {
@@ -57,19 +57,19 @@ export class FormReader extends EventReader {
       }
       if (end === 0 || bytes.length - start > LENGTH_MAX) return -1;
       if (!last) return start;
-      // What is wrong with JSON the ordinary reader says.
+      // Leave malformed JSON to the general reader, which reports the error.
       if (!this.isEdn || !isTorn(bytes.toString('latin1', start))) return -1;
       this.torn(packer.line);
       return bytes.length;
     }
   }
 
-  /** The first one tells whether fields have other names, as `:k`. */
+  /** Declines the file if its first event uses nonstandard field names such as `:k`. */
   protected override record(record: Record<string, unknown>, from: number, to: number): boolean {
     return (this.lastIndex >= 0 || hasOurNames(record)) && super.record(record, from, to);
   }
 
-  /** Past blanks, comments, and the brackets around all events. */
+  /** Skips whitespace, comments and the enclosing brackets. */
   #toForm(last: boolean): void {
     const b = this.bytes;
     const around = this.isEdn ? AROUND_EDN : AROUND;
@@ -85,7 +85,7 @@ export class FormReader extends EventReader {
     }
   }
 
-  /** Where the form that begins there ends; −1: the bytes end before; 0: its brackets do not match. */
+  /** Returns the end of the form at `start`, −1 if it is incomplete, or 0 if its brackets do not match. */
   #formEnd(start: number): number {
     const b = this.bytes;
     const open = this.#brackets;

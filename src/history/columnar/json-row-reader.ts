@@ -1,6 +1,6 @@
 /**
- * Reads JSON objects with names of their own as the rows of a table: one after the other, or in one list. A row is an
- * object with the blanks and commas before it.
+ * Reads JSON objects with custom field names as the rows of a table, either concatenated or in one array. A row
+ * consists of an object and the whitespace and commas before it.
  */
 import type { ColumnMap } from '../formats/fields.ts';
 import { JsonObjects } from '../formats/json-objects.ts';
@@ -11,7 +11,7 @@ import type { EventPicker } from './event-picker.ts';
 import type { Packer } from './packer.ts';
 import { type Table, TableReader } from './table-reader.ts';
 
-/** A longer object may hold the whole history. */
+/** A longer object may be a wrapper around the whole history rather than a row. */
 const LENGTH_MAX = 1 << 16;
 
 export class JsonRowReader extends TableReader {
@@ -45,7 +45,10 @@ export class JsonRowReader extends TableReader {
     return /^[\s,\]]*$/.test(bytes.toString('latin1', this.at)) ? bytes.length : -1;
   }
 
-  /** Takes a row whose shape is not known: the ends of lines in it. −1: it is not whole; −2: it cannot be packed. */
+  /**
+   * Consumes a row that matches no template, and returns the number of newlines in it. Returns −1 if it is incomplete
+   * and −2 if it is unsupported.
+   */
   #next(): number {
     const { bytes, at: from } = this;
     const to = valueEnd(bytes, from, OPEN_MAP, CLOSE_MAP);
@@ -65,7 +68,7 @@ function tableOf(sink: RecordSink, map: ColumnMap | undefined): Table {
     line(text, line = 1) {
       const { count } = fields;
       new JsonObjects(fields, { line }).push(text);
-      if (fields.count !== count + 1) sink.refuse('this is not one row.', text, line);
+      if (fields.count !== count + 1) sink.refuse('expected exactly one row.', text, line);
     },
     finish: () => fields.finish(),
   };

@@ -1,4 +1,4 @@
-/** Reads JSON lines. */
+/** The columnar reader for JSON Lines. */
 import { parseRecord } from '../formats/json-events.ts';
 import { LineReader } from './line-reader.ts';
 

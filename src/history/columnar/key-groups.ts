@@ -1,25 +1,25 @@
 /**
- * Operations for which memory has no room: they wait in a file until the whole history was read. Each group of keys
- * has pieces of its own there, so that one group after the other can be judged.
+ * Spills operations that do not fit in memory to a file until the whole history has been read. Keys are partitioned
+ * into groups, each with its own chunks in the file, so that the groups can be checked one at a time.
  */
 import { ScratchFile } from '../scratch-file.ts';
 import { EVENT, KEY, Operations, STRIDE } from './operations.ts';
 import type { PackedHistory } from './packed-history.ts';
 
-/** Numbers in a piece of the file. */
+/** The number of integers in a chunk of the file. */
 const PIECE = STRIDE << 11;
-/** More would take more memory for their last pieces than they save. */
+/** With more groups, their partially filled chunks would use more memory than spilling saves. */
 const GROUPS_MAX = 1024;
 
-/** What stands in the file of a group, and behind it in memory. */
+/** A group's chunks in the file, and its current chunk in memory. */
 interface Group {
   readonly pieces: number[];
   readonly last: Int32Array;
-  /** Numbers in `last`. */
+  /** The number of integers in `last`. */
   n: number;
-  /** Event number of the last operation. */
+  /** The event index of the last operation. */
   event: number;
-  /** Those that ended after later ones were put away. */
+  /** The operations that completed after later ones had been spilled. */
   readonly late: Int32Array[];
 }
 
@@ -37,10 +37,10 @@ export class KeyGroups {
     }));
   }
 
-  /** Puts away the operation that stands there, which gets the number that its key has in the group. */
+  /** Spills the operation at offset `at`, renumbering its key relative to its group. */
   put(ops: Int32Array, at: number): void {
     const key = ops[at + KEY] as number;
-    // Those without a key (−1) belong to the first group, and stay without.
+    // Operations without a key (−1) go to the first group and keep −1.
     const group = this.#groups[Math.max(0, key) % this.count] as Group;
     ops[at + KEY] = Math.floor(key / this.count);
     const event = ops[at + EVENT] as number;
@@ -61,7 +61,7 @@ export class KeyGroups {
     return this.#groups.length;
   }
 
-  /** The history with the keys of one group alone. What it still holds itself is put away first. */
+  /** Returns the history restricted to the keys of one group. Any operations still in memory are spilled first. */
   part(group: number, whole: PackedHistory): PackedHistory {
     for (const [ops] of whole.operations.pieces(true))
       for (let at = 0; at < ops.length; at += STRIDE) this.put(ops, at);
@@ -80,7 +80,7 @@ export class KeyGroups {
     this.#file.close();
   }
 
-  /** All operations of a group, in the order of their invocations. */
+  /** Loads all operations of a group in invocation order. */
   #operations(group: number): Operations {
     const { pieces, last, n, late } = this.#groups[group] as Group;
     const operations = new Operations();

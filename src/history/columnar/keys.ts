@@ -1,17 +1,17 @@
-/** Keys as they are first met, numbered from 0. */
+/** Assigns IDs to keys, starting at 0, in order of first appearance. */
 import { LargeMap } from './large-map.ts';
 import { wider } from './wider.ts';
 
-/** Whole numbers below this are found in an array. */
+/** Integer keys below this limit are looked up in an array. */
 const DIRECT = 1 << 24;
 
 export class Keys {
   readonly names: (number | string)[] = [];
   readonly #ids = new LargeMap<number | string>();
-  /** One more than the number of each. */
+  /** The ID of each small integer key, plus one. */
   #direct = new Int32Array(64);
 
-  /** Number of a key; a new one is one more than there were. */
+  /** Returns the ID of a key, assigning the next one if the key is new. */
   id(key: number | string): number {
     if (typeof key !== 'number' || key < 0 || key >= DIRECT || !Number.isInteger(key))
       return this.#ids.get(key) ?? this.#ids.add(key, this.names.push(key) - 1);

@@ -1,10 +1,10 @@
-/** A map to numbers that may have more entries than the 16 million of a `Map`. */
+/** A map to numbers that can exceed the limit of about 16 million entries in a `Map`. */
 export class LargeMap<K> {
-  /** The newest first. */
+  /** The underlying maps, newest first. */
   readonly #maps = [new Map<K, number>()];
   readonly #each: number;
 
-  /** `each`: entries of one `Map`. */
+  /** `entriesPerMap` is the capacity of each underlying `Map`. */
   constructor(each = 1 << 23) {
     this.#each = each;
   }
@@ -17,7 +17,7 @@ export class LargeMap<K> {
     return undefined;
   }
 
-  /** Takes a key that it does not have; answers with the number. */
+  /** Adds a key that is not yet present and returns its number. */
   add(key: K, number: number): number {
     if (this.#maps[0]?.set(key, number).size === this.#each) this.#maps.unshift(new Map());
     return number;

@@ -1,7 +1,6 @@
 /**
- * Learns the shape of an event from its text, without knowing its notation: whatever may change is replaced by
- * something that occurs nowhere else, twice, and where that turns up in what the full parser makes of it, there it
- * belongs.
+ * Learns the template of an event from its text, independently of the format. Each variable part is replaced with a
+ * unique marker, in two rounds, and the full parser's output shows which field each marker ends up in.
  */
 import {
   BACKSLASH,
@@ -39,28 +38,31 @@ import { Values } from './values.ts';
 
 type Json = Record<string, unknown>;
 
-/** What may change in a text, from one place to another. */
+/** A variable range of an event's text. */
 interface Hole {
   readonly kind: HoleKind;
   readonly from: number;
   readonly to: number;
 }
 
-/** How the notation at hand is read. */
+/** The parsing functions and options for the current format. */
 export interface Reading {
-  /** The full parser; undefined: it is no event. */
+  /** Parses one event with the full parser, or returns undefined if the text is not an event. */
   parse(text: string): Json | undefined;
   scanned(record: Json, numbering: Numbering): Scanned | undefined;
-  /** Micro-operations are read by themselves: they are one hole. */
+  /** Whether micro-operations have their own reader, in which case they form a single hole. */
   readonly txns: boolean;
-  /** Cells: of texts only labels are holes, and a number may be a word. */
+  /** Whether the text is a table row, where labels are the only string holes and a number may be a status code. */
   readonly isTable: boolean;
 }
 
-/** A row is parsed again for each of its holes. One with more holds a list, and no other row has its shape. */
+/**
+ * A row is reparsed for each hole. A row with more holes than this contains a list and is unlikely to match another
+ * row.
+ */
 const CELL_HOLES_MAX = 64;
 
-/** The shape of an event with this text, which was read as `event`; undefined: it has none to rely on. */
+/** Learns the template of `text`, which was parsed as `event`. Returns undefined if there is no reliable template. */
 export function learnShape(text: Buffer, event: Scanned, reading: Reading): Shape | undefined {
   const all = holesOf(text, reading);
   if (all === undefined || (reading.isTable && all.length > CELL_HOLES_MAX)) return undefined;
@@ -68,7 +70,7 @@ export function learnShape(text: Buffer, event: Scanned, reading: Reading): Shap
   const records = [0, 1].map((round) => reading.parse(replaced(text, found, round)));
   const [first, second] = records;
   if (first === undefined || second === undefined) return undefined;
-  // Texts that say what an event is stay as they are.
+  // Strings that determine the type, function or process stay literal.
   const words = [first['type'], first['f'], first['process']];
   const holes = found.filter((hole) => hole.kind !== TEXT || !words.includes(markOf(hole, 0)));
   const fields = holes.length < found.length ? undefined : [first, second];
@@ -78,7 +80,7 @@ export function learnShape(text: Buffer, event: Scanned, reading: Reading): Shap
   return shapeOf(text, holes, again as [Json, Json], event, reading);
 }
 
-/** An outcome of 200 or an error of 404 says what happened, and stays as it is. */
+/** Returns whether a hole can vary. A status code such as 200 or 404 determines the outcome, so it stays literal. */
 function mayChange(text: Buffer, hole: Hole, { parse }: Reading): boolean {
   const { error, ...event } = parse(replaced(text, [hole], 0)) ?? {};
   const mark = String(markOf(hole, 0));
@@ -108,7 +110,7 @@ function shapeOf(
     }
   const [one, two] = records.map((record) => scanned(record, numbering));
   if (one === undefined || two === undefined) return undefined;
-  // Whether the text in a hole tells of a time-out is seen in each event.
+  // Whether a string hole indicates a timeout is determined for each event.
   const fixed = { ...event, timedOut: one.timedOut };
   const held = new Set<Field>();
   const steps: ShapePart[] = [];
@@ -127,14 +129,14 @@ function shapeOf(
     else if (!Object.is(one[field], two[field])) return undefined;
   }
   if (one.timedOut !== two.timedOut || one.type !== event.type) return undefined;
-  // Without a hole these are the same in every event, and are left to the full parser.
+  // Without a hole, these fields would be constant across events, so leave them to the full parser.
   if (!held.has('index') && event.index >= 0) return undefined;
   if (!held.has('time') && !Number.isNaN(event.time)) return undefined;
   if (!held.has('ends') && !Number.isNaN(event.ends)) return undefined;
   return { steps, fixed, lines: steps.filter((step) => step === NEWLINE).length };
 }
 
-/** The field in which what stands in a hole turns up. */
+/** Returns the field in which a hole's contents appear. */
 function fieldOf(
   hole: Hole,
   one: Scanned,
@@ -149,7 +151,7 @@ function fieldOf(
   return hole.kind === TEXT && inError ? 'error' : 'nowhere';
 }
 
-/** What stands in a hole, the first time and the second. */
+/** Returns the unique marker for a hole in the given round. */
 function markOf({ kind, from }: Hole, round: number): number | string {
   const number = 1_000_000_007 + 500_000_000 * round + from;
   if (kind === LABEL) return `x${number}`;
@@ -168,7 +170,7 @@ function replaced(text: Buffer, holes: readonly Hole[], round: number): string {
   return other + text.toString('utf8', at);
 }
 
-/** What may change in a text; undefined: there is something that has to be looked at each time. */
+/** Finds the variable parts of a text. Returns undefined if it contains something that always needs the full parser. */
 function holesOf(b: Buffer, { txns, isTable }: Reading): Hole[] | undefined {
   const parts = (c: number | undefined): boolean =>
     DELIMITER[c as number] === 1 || (isTable && c === BAR);
@@ -180,7 +182,7 @@ function holesOf(b: Buffer, { txns, isTable }: Reading): Hole[] | undefined {
     if ((c === SEMICOLON && !isTable) || c === BACKSLASH) return undefined;
     if (c === QUOTE && !isTable) {
       end = textEnd(b, p);
-      // A name has a colon behind it. Texts with escapes, or a colon in front, are looked at each time.
+      // A field name is followed by a colon. Strings with escapes or a leading colon always need the full parser.
       if (end === 0) return undefined;
       if (b[end] !== COLON) holes.push({ kind: TEXT, from: p, to: end });
     } else if (txns && c === OPEN_LIST && isListOfLists(b, p)) {
@@ -208,10 +210,10 @@ function isListOfLists(b: Buffer, from: number): boolean {
   return b[p] === OPEN_LIST || b[p] === CLOSE_LIST;
 }
 
-/** What stands around a cell, or a text of JSON. */
+/** The bytes that can delimit a cell or a JSON string. */
 const AROUND_CELL = Buffer.from('",;|\t\r\n');
 
-/** Does a label begin there that is a whole cell or text, and no name of a field? */
+/** Returns whether a label starts at `from` that fills a whole cell or string and is not a field name. */
 function isLabel(b: Buffer, from: number): boolean {
   if (!AROUND_CELL.includes(b[from - 1] ?? NEWLINE)) return false;
   const to = labelEnd(b, from);

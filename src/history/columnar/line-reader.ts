@@ -1,9 +1,9 @@
-/** Reads notations in which an event stands on a line. */
+/** The base class for formats with one event per line. */
 import { NEWLINE } from './characters.ts';
 import { EventReader } from './event-reader.ts';
 
 export abstract class LineReader extends EventReader {
-  /** Whole lines; of the last bytes all. */
+  /** Consumes all complete lines, and also the unterminated rest if `last` is set. */
   protected override events(last: boolean): number {
     const { bytes, packer } = this;
     const length = last ? bytes.length : bytes.lastIndexOf(NEWLINE) + 1;
@@ -25,6 +25,6 @@ export abstract class LineReader extends EventReader {
     return this.line(this.bytes.toString('utf8', from, to), from, to);
   }
 
-  /** Takes a line whose shape is not known; false: it cannot be packed. */
+  /** Consumes a line that matches no template. Returns false if it is unsupported. */
   protected abstract line(text: string, from: number, to: number): boolean;
 }

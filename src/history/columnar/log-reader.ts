@@ -1,4 +1,7 @@
-/** Reads Jepsen's `history.txt` and `jepsen.log`. Shapes begin at the process: what stands before it says nothing. */
+/**
+ * Reads Jepsen's `history.txt` and `jepsen.log`. Templates start at the process field, because the log prefix before it
+ * is irrelevant.
+ */
 import { LogEvents, logRecord } from '../formats/log-events.ts';
 import { NamedFields } from '../formats/named-fields.ts';
 import { saysTimedOut } from '../timed-out.ts';
@@ -13,7 +16,7 @@ type Json = Record<string, unknown>;
 export class LogReader extends LineReader {
   readonly #sink = refusingSink();
   readonly #fields = new NamedFields(this.#sink, undefined);
-  /** Gets the other lines: events of another kind among them are for the ordinary reader. */
+  /** Receives all other lines. If it finds events in another format, the file needs the general reader. */
   readonly #others = new LogEvents(this.#fields);
 
   protected override events(last: boolean): number {
@@ -36,7 +39,7 @@ export class LogReader extends LineReader {
     return JSON.stringify(alone) === JSON.stringify(record) && this.record(record, begin, to);
   }
 
-  /** A text in the place of the value may be the error, which no shape can tell. */
+  /** A string in the value position may be an error message, which a template cannot detect. */
   protected override take(event: Scanned, from: number): boolean {
     const { value } = event;
     if (value < NIL && value !== NONE && saysTimedOut(this.packer.values.of(value))) return false;
@@ -45,13 +48,13 @@ export class LogReader extends LineReader {
 
   protected override parse(text: string): Json | undefined {
     let record: Json | undefined;
-    // Colours of a terminal are left to the ordinary reader.
+    // Lines with terminal color codes are left to the general reader.
     if (!text.includes('\u001B')) asks(() => (record = logRecord(text, 0, this.#sink)));
     return record;
   }
 }
 
-/** Where the word before the first keyword of a line begins; the line's own beginning if there is none. */
+/** Returns the offset of the word before the line's first keyword, or the start of the line if there is none. */
 function processAt(b: Buffer, from: number): number {
   let word = from;
   for (let p = from; p < b.length && b[p] !== NEWLINE; p++) {

@@ -1,26 +1,26 @@
 /**
- * Times of 64 bits, as nanoseconds since 1970 are: a double holds what has passed since the first of them. Those that it
- * holds themselves stay as they are.
+ * Converts 64-bit timestamps, such as nanoseconds since the epoch, to offsets from the first one so that they fit in a
+ * double. Timestamps that already fit are unchanged.
  */
 
-/** So many digits stand in the lower part of a time. */
+/** The number of digits in the low part of a timestamp. */
 export const LOW = 9;
 
 export class LongTimes {
   #first: readonly [high: number, low: number] | undefined;
 
-  /** Was there one? */
+  /** Whether any 64-bit timestamp has been seen. */
   get began(): boolean {
     return this.#first !== undefined;
   }
 
-  /** The time with these digits, in two parts: how much later it is than the first one. */
+  /** Returns the offset from the first timestamp, given the high and low digits. */
   since(high: number, low: number): number {
     const [firstHigh, firstLow] = (this.#first ??= [high, low]);
     return (high - firstHigh) * 10 ** LOW + (low - firstLow);
   }
 
-  /** The same of a field of an event; what is no such time as it is. */
+  /** Converts the time field of an event. Any other kind of value is returned unchanged. */
   read(time: unknown): unknown {
     if (typeof time !== 'string' || !/^\d{16,24}$/.test(time)) return time;
     if (Number.isSafeInteger(Number(time))) return Number(time);

@@ -1,6 +1,6 @@
 /**
- * The longest list that was read of each key, all in one array: each has a stretch of it, and moves to
- * its end when it outgrows that. A list that is read is compared at once, and need not be kept.
+ * Stores the longest list read from each key in one shared array. Each key has a segment, which moves to the end of the
+ * array when it overflows. Each read is compared immediately, so it does not have to be stored.
  */
 import { IntList } from '../../base/int-list.ts';
 import type { Txns } from './txns.ts';
@@ -13,19 +13,22 @@ export class LongestLists {
   readonly #odd: Int32Array[] = [];
   readonly #oddKey: number[] = [];
 
-  /** How many keys there are. */
+  /** The number of keys. */
   get keys(): number {
     return this.#start.n;
   }
 
-  /** The next key, with an empty list. */
+  /** Adds the next key, with an empty list. */
   addKey(): void {
     this.#start.push(0);
     this.#length.push(0);
     this.#room.push(0);
   }
 
-  /** A list that was read, `n` of these ids: its length where one of both is a beginning of the other, else −1 − its place among the odd ones. */
+  /**
+   * Records a read of `n` IDs. Returns its length if it is a prefix or an extension of the longest list, and otherwise
+   * −1 minus its index among the divergent lists.
+   */
   read(key: number, ids: Int32Array, from: number, n: number): number {
     const length = this.#length.a[key] as number;
     const start = this.#start.a[key] as number;
@@ -40,7 +43,7 @@ export class LongestLists {
     return n;
   }
 
-  /** As the columns have them. */
+  /** Returns the lists in the layout of `Txns`. */
   columns(keys: number): Pick<Txns, 'listStart' | 'listItems' | 'odd'> {
     const listStart = new Int32Array(keys + 1);
     for (let k = 0; k < keys; k++)
@@ -55,8 +58,8 @@ export class LongestLists {
   }
 
   /**
-   * The longest read decides the order: where an odd list is longer (of equal ones the earlier), it
-   * becomes the key's, and the key's reads are looked at again. Changes `v` of the micro-operations.
+   * Makes the longest read of each key its reference list, preferring the earliest among equals, and reclassifies the
+   * key's reads if that was a divergent list. Updates `v` in place.
    */
   relist(isRead: (m: number) => boolean, key: Int32Array, v: Int32Array): void {
     const longest = new Map<number, Int32Array>();
@@ -108,7 +111,6 @@ export class LongestLists {
   }
 }
 
-/** Is a list the beginning of another one? */
 function isPrefix(list: Int32Array, of: Int32Array): boolean {
   if (list.length > of.length) return false;
   for (let i = 0; i < list.length; i++) if (list[i] !== of[i]) return false;

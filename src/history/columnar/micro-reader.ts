@@ -18,31 +18,31 @@ import type { TxnBuilder } from './txn-builder.ts';
 import { READ, WRITE } from './txns.ts';
 import { NIL, PLAIN_MAX } from './values.ts';
 
-/** No id of a value. */
+/** A sentinel that is not a valid value ID. */
 const WRONG = 0x7fff_ffff;
 const [ZERO, SPACE, LETTER_R] = [0x30, 0x20, 0x72];
 const DIGITS_MAX = 15;
 
 export class MicroReader {
-  /** Those that were read last. */
+  /** The micro-operations that were read last. */
   readonly micros = new Micros();
   readonly #columns: TxnBuilder;
   readonly #edn: boolean;
   readonly #isList: boolean;
-  /** How a read and a write begin where programs write them, what parts their items, and nothing. */
+  /** The usual byte sequences for the start of a read, the start of a write, the separator and nil. */
   readonly #read: Buffer;
   readonly #write: Buffer;
-  /** The first four bytes of both. */
+  /** The first four bytes of the read and write prefixes. */
   readonly #readWord: number;
   readonly #writeWord: number;
   readonly #comma: number;
   readonly #nil: Buffer;
   #bytes: Buffer = Buffer.alloc(0);
-  /** The same, four at once: behind them there is `SLACK`. */
+  /** A view of `#bytes` for reading four bytes at once. It may read up to `SLACK` bytes past the end. */
   #view = new DataView(this.#bytes.buffer);
   #at = 0;
 
-  /** `columns`: where keys and values have their numbers. */
+  /** `columns` assigns the IDs of keys and values. */
   constructor(edn: boolean, columns: TxnBuilder) {
     this.#columns = columns;
     this.#edn = edn;
@@ -58,7 +58,7 @@ export class MicroReader {
     this.#nil = Buffer.from(edn ? 'nil' : 'null');
   }
 
-  /** Reads the list of micro-operations that begins there; one after its end, or 0: it is none. */
+  /** Reads the list of micro-operations at `at`. Returns the offset after it, or 0 if it is not such a list. */
   read(bytes: Buffer, at: number): number {
     if (this.#bytes !== bytes) {
       this.#bytes = bytes;
@@ -75,7 +75,9 @@ export class MicroReader {
     }
   }
 
-  /** A micro-operation on small numbers as programs write it; false: it is another one. */
+  /**
+   * The fast path for a micro-operation on small integers in the usual formatting. Returns false if it does not apply.
+   */
   #usual(): boolean {
     const b = this.#bytes;
     const start = this.#at;
@@ -122,7 +124,7 @@ export class MicroReader {
     return true;
   }
 
-  /** Any other. */
+  /** The slow path for any other micro-operation. */
   #unusual(): boolean {
     if (!this.#enter()) return false;
     const f = this.#f();
@@ -144,7 +146,7 @@ export class MicroReader {
     return this.#more() === 0;
   }
 
-  /** READ or WRITE, by the name that stands there; −1: it is neither. */
+  /** Reads the function name and returns READ or WRITE, or −1 if it is neither. */
   #f(): number {
     const b = this.#bytes;
     if (b[this.#at] !== (this.#edn ? COLON : QUOTE)) return -1;
@@ -157,7 +159,10 @@ export class MicroReader {
     return f;
   }
 
-  /** Reads a list, or nil for an empty one, behind those that were read; its length, or −1: it holds something else than values. */
+  /**
+   * Appends a list to the item buffer, treating nil as empty. Returns its length, or −1 if it contains anything but
+   * scalars.
+   */
   #list(): number {
     if (!this.#enter()) return this.#scalar() === null ? 0 : -1;
     let n = this.#numbers();
@@ -170,7 +175,10 @@ export class MicroReader {
     return more === 0 ? n : -1;
   }
 
-  /** The numbers of up to nine digits with which a list begins, as programs part them; most lists hold nothing else. */
+  /**
+   * Reads the leading integers of up to nine digits from a list in the usual formatting. Most lists contain nothing
+   * else.
+   */
   #numbers(): number {
     const b = this.#bytes;
     let from = this.#at;
@@ -184,7 +192,7 @@ export class MicroReader {
       }
       const ends = c === CLOSE_LIST - ZERO;
       if (!isShort(b, from, p) || !(ends || c === this.#comma - ZERO)) {
-        // A comma before the end is none of JSON's: it is left for whoever refuses it.
+        // A trailing comma is invalid in JSON, so leave it for the caller to reject.
         const odd = b[from] === CLOSE_LIST && b[from - 1] === COMMA && !this.#edn;
         this.#at = odd ? from - 1 : from;
         return n;
@@ -201,7 +209,7 @@ export class MicroReader {
     return value === undefined ? WRONG : this.#columns.valueId(value);
   }
 
-  /** Past the beginning of a list; false: there is none. */
+  /** Skips the opening bracket of a list. Returns false if there is none. */
   #enter(): boolean {
     if (this.#bytes[this.#at] !== OPEN_LIST) return false;
     this.#at++;
@@ -209,7 +217,10 @@ export class MicroReader {
     return true;
   }
 
-  /** Behind an item of a list: 1, another one follows; 0, the list ends, `at` is behind it; −1: neither. */
+  /**
+   * Skips the separator after a list item. Returns 1 if another item follows, 0 after consuming the end of the list,
+   * and −1 otherwise.
+   */
   #more(): number {
     this.#blank();
     const c = this.#bytes[this.#at];
@@ -224,7 +235,7 @@ export class MicroReader {
     return 1;
   }
 
-  /** Ends of lines end an event of JSON lines. */
+  /** Skips whitespace. In JSON Lines a newline ends the event, so it is not skipped. */
   #blank(): void {
     const b = this.#bytes;
     let p = this.#at;
@@ -234,7 +245,7 @@ export class MicroReader {
     this.#at = p;
   }
 
-  /** A natural number of at most 15 digits; −1: it is none. */
+  /** Reads a non-negative integer of at most 15 digits, or returns −1. */
   #natural(): number {
     const b = this.#bytes;
     const from = this.#at;
@@ -252,7 +263,7 @@ export class MicroReader {
     return x;
   }
 
-  /** A value that is no list and no natural number; undefined: it has another form. */
+  /** Reads a value other than a list or a non-negative integer. Returns undefined if its syntax is unsupported. */
   #scalar(): Value | undefined {
     const b = this.#bytes;
     const from = this.#at;
@@ -276,13 +287,13 @@ export class MicroReader {
   }
 }
 
-/** Do one to nine digits stand between these places, as numbers are written? */
+/** Returns whether the range holds one to nine digits without a leading zero. */
 function isShort(b: Buffer, from: number, to: number): boolean {
   const digits = to - from;
   return digits === 1 || (digits > 1 && digits < 10 && b[from] !== ZERO);
 }
 
-/** Does this word stand between these places? */
+/** Returns whether the range holds exactly this word. */
 function isWord(b: Buffer, from: number, end: number, word: string): boolean {
   if (end - from !== word.length) return false;
   for (let i = 0; i < word.length; i++) if (b[from + i] !== word.charCodeAt(i)) return false;

@@ -1,24 +1,24 @@
-/** The micro-operations of one event, as it tells them: room that is used again for the next. */
+/** A reusable buffer for the micro-operations of one event. */
 import { wider } from './wider.ts';
 
 export class Micros {
   n = 0;
-  /** Each a WRITE or a READ, with the number of its key. */
+  /** The function (WRITE or READ) and the key ID of each micro-operation. */
   f = new Int32Array(16);
   key = new Int32Array(16);
-  /** The value; of a list where it begins in `items`. */
+  /** The value, or the offset in `items` for a list. */
   v = new Int32Array(16);
-  /** How long the list is. */
+  /** The length of each list. */
   length = new Int32Array(16);
   items = new Int32Array(64);
-  /** Where the next list begins. */
+  /** The offset in `items` at which the next list starts. */
   free = 0;
 
   clear(): void {
     this.n = this.free = 0;
   }
 
-  /** `length`: of a list, which stands at `free`. */
+  /** Appends a micro-operation. For a list read, `length` items must already be stored at `free`. */
   add(f: number, key: number, v: number, length = 0): void {
     const { n } = this;
     if (n === this.f.length) {
@@ -35,7 +35,7 @@ export class Micros {
     this.n = n + 1;
   }
 
-  /** Puts the number of a value behind the end of the lists: the item `at` of the next one. */
+  /** Stores a value ID as item `at` of the next list. */
   put(at: number, item: number): void {
     if (this.free + at === this.items.length) this.items = wider(this.items);
     this.items[this.free + at] = item;

@@ -1,17 +1,17 @@
-/** The open operation of each process: processes have numbers, in some histories names. */
+/** Tracks the open operation of each process. Processes are identified by numbers, or by names in some histories. */
 import { wider } from './wider.ts';
 
 type Process = number | string;
 
-/** Processes numbered below this are found in an array. */
+/** Processes numbered below this limit are looked up in an array. */
 const DIRECT = 1 << 20;
 
 export class OpenOperations {
-  /** Per process, its open operation + 1. */
+  /** The open operation of each process, plus one. */
   #direct = new Int32Array(64);
   readonly #others = new Map<Process, number>();
 
-  /** Its open operation; -1: none. */
+  /** Returns the open operation of a process, or -1 if it has none. */
   of(process: Process): number {
     if (!isDirect(process)) return this.#others.get(process) ?? -1;
     return process < this.#direct.length ? (this.#direct[process] as number) - 1 : -1;
@@ -28,7 +28,7 @@ export class OpenOperations {
     else this.#others.delete(process);
   }
 
-  /** Processes with an operation open, in the order of these. */
+  /** Returns the processes that have an open operation, in the order of those operations. */
   busy(): Process[] {
     const busy = [...this.#others.keys()];
     for (let p = 0; p < this.#direct.length; p++) if (this.#direct[p] !== 0) busy.push(p);

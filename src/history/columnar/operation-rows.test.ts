@@ -1,4 +1,4 @@
-/** A table of whole operations that is read piece by piece says what it says as a whole. */
+/** Streaming a table with one row per operation must give the same result as reading it whole. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -18,7 +18,10 @@ interface Row {
   readonly end: number;
 }
 
-/** Keys come and go. Clients have up to two operations open, some without an end, and many share a tick. */
+/**
+ * Generates rows for short-lived keys. Clients have up to two open operations, some never complete, and many share a
+ * timestamp.
+ */
 function rows(r: Random, n: number, ticks: number): Row[] {
   return Array.from({ length: n }, (_, i) => {
     const begin = 10 + Math.floor((i * ticks) / n);
@@ -33,10 +36,10 @@ function rows(r: Random, n: number, ticks: number): Row[] {
 
 const written = (all: readonly Row[]): string => HEAD + all.map(({ text }) => text).join('');
 
-/** The operations of each key. */
+/** Describes the operations on each key. */
 function told(packed: PackedHistory | undefined): string[] {
   const keys = packed && packedColumns(packed, 0, {});
-  if (keys === undefined) throw new Error('not packed');
+  if (keys === undefined) throw new Error('the columnar reader declined');
   return keys.map(({ key, columns: { n, f, a, b, call, ret, values } }) =>
     JSON.stringify([
       key,
@@ -50,7 +53,7 @@ describe.each([300, 3000, 30_000])('3,000 operations in %i ticks', (ticks) => {
     ['begin', 20],
     ['begin', 500],
     ['end', 800],
-  ] as const)('in the order of their %s, %i rows at a time', (order, room) => {
+  ] as const)('reads rows sorted by their %s, %i at a time', (order, room) => {
     for (let i = 0; i < 10; i++) {
       const all = rows(random(`pieces/${i}`), 3000, ticks);
       const known = all.filter(({ end }) => order === 'begin' || end < Infinity);
@@ -77,7 +80,7 @@ describe('from a file', () => {
     return rest === undefined ? [] : [...parts, rest];
   }
 
-  test('a large table comes in parts, each with whole keys', async () => {
+  test('splits a large table into parts without splitting a key', async () => {
     const parts = await inParts(all);
     expect(parts.length).toBeGreaterThan(3);
     expect(Math.max(...parts.map(({ n }) => n))).toBeLessThan(all.length / 2);
@@ -90,7 +93,7 @@ describe('from a file', () => {
     [300, 20],
     [3000, 500],
     [30_000, 100],
-  ])('in %i ticks, %i rows at a time, some operations are read again', async (ticks, room) => {
+  ])('rereads selected operations with %i ticks and %i rows at a time', async (ticks, room) => {
     const path = join(dir, 'again.csv');
     for (let i = 0; i < 10; i++) {
       const text = written(rows(random(`again/${i}`), 3000, ticks));
@@ -113,7 +116,7 @@ describe('from a file', () => {
     ['node', 'n1', true],
     ['error', 'refused', true],
     ['error', '', false],
-  ])('with %s "%s" they are read again all together: %s', async (column, cell, together) => {
+  ])('with %s "%s", has to reread the whole table: %s', async (column, cell, together) => {
     const path = join(dir, 'more.csv');
     const lines = written(all.slice(0, 2000)).trimEnd().split('\n');
     const more = lines.map((line, i) => `${line},${i === 0 ? column : i < 1500 ? '' : cell}\n`);
@@ -122,9 +125,9 @@ describe('from a file', () => {
   });
 
   test.each([
-    ['in no order', (x: Row, y: Row) => (x.text < y.text ? -1 : 1)],
-    ['the last first', (x: Row, y: Row) => y.begin - x.begin],
-  ])('%s, all are read before the first is judged', async (_, compare) => {
+    ['in random order', (x: Row, y: Row) => (x.text < y.text ? -1 : 1)],
+    ['in reverse order', (x: Row, y: Row) => y.begin - x.begin],
+  ])('reads all rows before checking any: %s', async (_, compare) => {
     const table = all.toSorted(compare);
     const parts = await inParts(table);
     expect(parts.flatMap((part) => told(part)).toSorted()).toEqual(

@@ -1,7 +1,7 @@
 /**
- * Rows of a table that hold a whole operation each, as columns, until the order of their events is known. As a rule
- * rows stand almost in the order in which their operations began. Then what happened before the rows to come is handed
- * on, and only open operations are kept.
+ * Buffers table rows that each hold a whole operation, in columnar form, until the order of their events is known. Rows
+ * are usually almost sorted by start time. In that case, events that precede all future rows are emitted early, and
+ * only open operations are kept.
  */
 import { plural } from '../../base/figures.ts';
 import { IntList } from '../../base/int-list.ts';
@@ -11,17 +11,17 @@ import { ASKING } from '../formats/row-record.ts';
 import { INVOKE, NO_END, type Scanned, noEvent } from './scanned.ts';
 import { NIL, NONE } from './values.ts';
 
-/** Numbers for each operation. */
+/** The offsets of the fields of a buffered operation. */
 const [PROCESS, LANE, KIND, KEY, VALUE, SECOND, RESULT, CLIENT] = [0, 1, 2, 3, 4, 5, 6, 7];
 const STRIDE = 8;
 
-/** Thrown where a row began before events that were handed on: only all rows together can be put in order. */
+/** Thrown if a row starts before events that were already emitted. All rows must then be sorted together. */
 export class LateRow extends Error {}
 
 interface Receiver {
-  /** Names of operations. */
+  /** The operation names. */
   readonly words: readonly string[];
-  /** Takes the next event; false: it cannot be packed. */
+  /** Consumes the next event. Returns false if it is unsupported. */
   take(event: Scanned): boolean;
 }
 
@@ -32,22 +32,22 @@ export class OperationRows {
   readonly #told = new IntList();
   readonly #processes = new Map<number | string, number>();
   #names: readonly (number | string)[] = [];
-  /** Where the operation stands whose event is handed on. */
+  /** The offset of the operation whose event is being emitted. */
   #at = 0;
-  /** Clients without an open operation, of so many: each operation is handed on as that of one of them. */
+  /** The idle virtual clients, out of `#clients` in total. Each emitted operation is assigned to one of them. */
   readonly #idle: number[] = [];
   #clients = 0;
   readonly #event = noEvent();
   readonly #notes: string[] = [];
   #n = 0;
   readonly #least: number;
-  /** Rows that are held until some are handed on. */
+  /** The number of rows to buffer before emitting events. */
   #room: number;
-  /** All that happened before was handed on. */
+  /** All events before this time have been emitted. */
   #since = Number.NEGATIVE_INFINITY;
   #first: number | undefined;
   #ended = false;
-  /** Those that say in their own way that they did not end. */
+  /** The number of rows that use a sentinel value for a missing end time. */
   endless = 0;
 
   constructor(receiver: Receiver, room: number) {
@@ -55,7 +55,7 @@ export class OperationRows {
     this.#least = this.#room = room;
   }
 
-  /** Takes a row as the end of its operation, with both times. False: it cannot be packed. */
+  /** Adds a row, given as a completion event with both times. Returns false if it is unsupported. */
   add(event: Scanned): boolean {
     const { process, type, f, key, value, second, third, result, time, timedOut } = event;
     if (Number.isNaN(time) || f < 0 || type === INVOKE || third !== NONE) return false;
@@ -85,7 +85,7 @@ export class OperationRows {
     return this.#n < this.#room || this.#makeRoom();
   }
 
-  /** Whose event is handed on, as the ordinary reader calls it. */
+  /** The process of the event being emitted, named as the general reader would name it. */
   get process(): number | string {
     const { a } = this.#told;
     const name = this.#names[a[this.#at + PROCESS] as number] as number | string;
@@ -93,17 +93,20 @@ export class OperationRows {
     return lane === 0 ? name : `${name}/${lane + 1}`;
   }
 
-  /** Were some handed on before the last was read? */
+  /** Whether any events were emitted before the last row was read. */
   get areInPieces(): boolean {
     return this.#since > Number.NEGATIVE_INFINITY;
   }
 
-  /** Hands on the rest, and answers with what there is to say; undefined: an event was refused, or nothing ended. */
+  /**
+   * Emits the remaining events and returns the notes. Returns undefined if an event was unsupported or no operation
+   * completed.
+   */
   finish(): readonly string[] | undefined {
     return this.#ended && this.#handOn(Infinity) ? together(this.#notes) : undefined;
   }
 
-  /** Hands on what happened before all of the last quarter began, if that is most of what is held. */
+  /** Emits the events that precede every start time in the last quarter of the buffer, if that frees most of it. */
   #makeRoom(): boolean {
     const begins = this.#begins.subarray(0, this.#n);
     let until = Infinity;
@@ -118,14 +121,14 @@ export class OperationRows {
     return true;
   }
 
-  /** Hands on, in order, all events before that moment; false: one was refused. */
+  /** Emits all events before `until` in order. Returns false if one is unsupported. */
   #handOn(until: number): boolean {
     const [begins, ends] = [this.#begins.subarray(0, this.#n), this.#ends.subarray(0, this.#n)];
     const { a } = this.#told;
     this.#names = [...this.#processes.keys()];
     const process = new Int32Array(this.#n);
     const known = new Int32Array(this.#n);
-    // Who begins later is ordered later: for now each of them is somebody else.
+    // Operations that start later are ordered in a later round, so give each a distinct process for now.
     for (let i = 0, other = this.#processes.size; i < this.#n; i++) {
       const own = a[STRIDE * i + PROCESS] as number;
       process[i] = (begins[i] as number) >= until ? other++ : own;
@@ -133,7 +136,7 @@ export class OperationRows {
     }
     const { events, lanes, notes } = inTime({ begins, ends, process, lanes: known });
     this.#notes.push(...notes);
-    // Times too long for a number count from the first row, which others may precede.
+    // 64-bit times are relative to the first row, so earlier rows can have negative times.
     this.#first ??= Math.min(0, begins[(events[0] as number) >> 1] as number);
     const asks = this.#receiver.words.map((f) => ASKING.has(f));
     for (const event of events) {
@@ -148,7 +151,7 @@ export class OperationRows {
     return true;
   }
 
-  /** Hands on one end of the operation that stands there. */
+  /** Emits the invocation or completion of the operation at offset `at`. */
   #tell(at: number, isEnd: boolean, time: number, asks: readonly boolean[]): boolean {
     const { a } = this.#told;
     const event = this.#event;
@@ -169,7 +172,7 @@ export class OperationRows {
     return this.#receiver.take(event);
   }
 
-  /** Keeps the operations that did not end before that moment. */
+  /** Discards the operations that completed before `until`. */
   #forget(until: number): void {
     const { a } = this.#told;
     this.#processes.clear();
@@ -192,7 +195,7 @@ export class OperationRows {
   }
 }
 
-/** What was said of pieces, said of all. */
+/** Merges the notes of several chunks by summing their counts. */
 function together(notes: readonly string[]): string[] {
   const counts = new Map<string, number>();
   for (const note of notes) {

@@ -1,36 +1,45 @@
 /**
- * Operations of a history of registers in the order of their invocations, eight numbers each, side by side so that
- * one look into memory gets them all. They stand in pieces that never move, and that can be let go one by one.
+ * The operations of a register history in invocation order. Each one is eight adjacent integers, so that it fits in a
+ * cache line. They are stored in chunks that never move and can be freed individually.
  */
 import { wider } from './wider.ts';
 
-/** Ends of an operation. */
+/** The completion states of an operation. */
 export const OPEN = 0;
 export const OK = 1;
 export const FAIL = 2;
 export const INFO = 3;
 
-/** Rank of a return that never came, as in the checkers. */
+/** The rank of a return that never happened. It equals `NEVER` in the checkers. */
 export const NEVER_RETURNED = 0x7fff_ffff;
 
-/** Numbers for each operation. */
+/** The number of integers per operation. */
 export const STRIDE = 8;
-/** Four times the number of its name among `words`, and how it ended. */
+/** The field that holds the index of the operation's name in `words`, times four, plus its completion state. */
 export const KIND = 0;
-/** Number of the key; −1: none. */
+/** The field that holds the key ID, or −1 if there is no key. */
 export const KEY = 1;
-/** Event number of the invocation. */
+/** The field that holds the event index of the invocation. */
 export const EVENT = 2;
-/** Ranks among the events of the key that are calls or known returns; `NEVER_RETURNED`. */
+/**
+ * The fields that hold the ranks of the invocation and the return among the key's events. A missing return is
+ * `NEVER_RETURNED`.
+ */
 export const CALL = 3;
 export const RET = 4;
-/** The value asked for, or the two of a pair (the second is `NONE` where it is none); see `values.ts`. */
+/**
+ * The fields that hold the argument. `SECOND` is `NONE` unless the argument is a pair. See `values.ts` for the
+ * encoding.
+ */
 export const VALUE = 5;
 export const SECOND = 6;
-/** What a successful read saw; of other successes `result`, of a failure `observed`. `NONE`: nothing. */
+/**
+ * The field that holds the value of a successful read, the `result` of another success, or the `observed` value of a
+ * failure. It is `NONE` if there is none.
+ */
 export const ANSWER = 7;
 
-/** Operations of a piece. */
+/** A chunk holds 2^BITS operations. */
 const BITS = 15;
 const PIECE = 1 << BITS;
 
@@ -38,7 +47,7 @@ export class Operations {
   readonly #pieces: Int32Array<ArrayBuffer>[] = [new Int32Array(STRIDE * 64)];
   n = 0;
 
-  /** Makes room for one more; answers with its number. */
+  /** Allocates an operation and returns its index. */
   add(): number {
     const at = (this.n & (PIECE - 1)) * STRIDE;
     if (at === 0 && this.n > 0) this.#pieces.push(new Int32Array(STRIDE * PIECE));
@@ -46,7 +55,7 @@ export class Operations {
     return this.n++;
   }
 
-  /** One more, the same as that which stands there; answers with its number. */
+  /** Appends a copy of the operation at offset `at` and returns its index. */
   copy(ops: Int32Array, at: number): number {
     const i = this.add();
     const to = placeOf(i);
@@ -55,12 +64,15 @@ export class Operations {
     return i;
   }
 
-  /** The piece with an operation, which stands there at `placeOf`. */
+  /** Returns the chunk that holds an operation. `chunkOffset` gives its offset in the chunk. */
   pieceOf(i: number): Int32Array {
     return this.#pieces[i >>> BITS] as Int32Array;
   }
 
-  /** All pieces, each with the number of its first operation. `last`: they are let go behind it. */
+  /**
+   * Yields each chunk with the index of its first operation. If `consume` is set, each chunk is freed after it is
+   * yielded.
+   */
   *pieces(last = false): Iterable<readonly [Int32Array, number]> {
     for (let p = 0; p < this.#pieces.length; p++) {
       const length = STRIDE * Math.min(PIECE, this.n - p * PIECE);
@@ -70,7 +82,7 @@ export class Operations {
   }
 }
 
-/** Where an operation begins in its piece. */
+/** Returns the offset of an operation within its chunk. */
 export function placeOf(i: number): number {
   return (i & (PIECE - 1)) * STRIDE;
 }

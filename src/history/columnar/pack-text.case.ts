@@ -1,14 +1,14 @@
-/** Histories from text into columns, for tests: the same as from a file. */
+/** Test helpers that read a history from a string into columns, exactly as from a file. */
 import { EMPTY, feeding } from '../feeding.ts';
 import type { PackedHistory } from './packed-history.ts';
 import { type PackedOptions, Reading } from './read-packed.ts';
 
-/** Undefined: it is not of a usual form. */
+/** Returns undefined if the columnar reader does not support the text. */
 export function packText(text: string, options?: PackedOptions): PackedHistory | undefined {
   return packBlocks([Buffer.from(text)], options);
 }
 
-/** The same from the bytes of a file, in blocks of any size. */
+/** Like `textToColumns`, but reads from blocks of bytes of any size. */
 export function packBlocks(
   blocks: Iterable<Buffer>,
   options: PackedOptions = {},

@@ -1,6 +1,6 @@
 /**
- * A history as columns, one entry per operation: some 30 bytes each, where objects take some hundred. For histories
- * of millions of operations.
+ * A history in columnar form, for histories with millions of operations. It takes about 30 bytes per operation, whereas
+ * objects take several hundred.
  */
 import type { FinalSample, HistoryHeader, NemesisEvent } from '../event.ts';
 import type { Operations } from './operations.ts';
@@ -9,37 +9,37 @@ import type { Values } from './values.ts';
 
 export interface PackedHistory {
   readonly header: HistoryHeader;
-  /** It begins with a header of ours. Of the others, numbers that stand as text are kept as numbers. */
+  /** Whether the file starts with a hermes header. In other files, numeric strings are converted to numbers. */
   readonly headed: boolean;
-  /** Of these: every value stood there as text; events with a number as text. */
+  /** For files without a header, whether every value was a string, and how many events contained a numeric string. */
   readonly textsOnly: boolean;
   readonly numbersAsText: number;
-  /** Written by another tool. */
+  /** Whether the file was written by another tool. */
   readonly foreign: boolean;
-  /** Its operations can be read again only all together. */
+  /** Whether the operations were reordered, so that they can only be reread all at once. */
   readonly reordered: boolean;
-  /** What a read of nil says, where nobody tells. */
+  /** The default meaning of a read of nil. */
   readonly nilRead: 'any' | 'unset';
-  /** The keys stood in the values (`[key value]`). */
+  /** Whether the keys were extracted from `[key value]` tuples. */
   readonly split: boolean;
-  /** What the reader had to say: a torn line, times that go back. */
+  /** The reader's notes, for example about a truncated line or decreasing times. */
   readonly notes: readonly string[];
-  /** A history of transactions: these, and no operations. */
+  /** The transactions of a transactional history, which has no `operations`. */
   readonly txns?: Txns;
-  /** Operations. */
+  /** The number of operations. */
   readonly n: number;
   readonly operations: Operations;
   readonly words: readonly string[];
   readonly keys: readonly (number | string)[];
-  /** It is a part of a history that has so many keys. */
+  /** If this is a part of a history, the number of keys in the whole history. */
   readonly allKeys?: number;
-  /** Operations of each key, one place on; first those without a key. */
+  /** The operation count of each key, indexed by key ID plus one. Index 0 counts the operations without a key. */
   readonly perKey: Int32Array;
   readonly values: Values;
-  /** Reads that ended well, and those of them that saw nil. */
+  /** The number of successful reads, and how many of them returned nil. */
   readonly reads: number;
   readonly nils: number;
-  /** What reads found may stand in another field than their value. */
+  /** Whether the results of reads may be stored in a field other than `value`. */
   readonly answersElsewhere: boolean;
   readonly nemesis: readonly NemesisEvent[];
   readonly final: readonly FinalSample[];

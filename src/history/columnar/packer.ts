@@ -1,6 +1,6 @@
 /**
- * Pairs events with their invocations and keeps them as columns. Anything out of the ordinary answers
- * false: then the ordinary reader says what is wrong, or reads it.
+ * Pairs completions with their invocations and stores the operations as columns. Methods return false for anything
+ * unusual, and the general reader then handles the file or reports the error.
  */
 import type { Value } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -41,21 +41,21 @@ import { ValueForms } from './value-forms.ts';
 import { NIL, NONE, Values } from './values.ts';
 import { wider } from './wider.ts';
 
-/** Names of operations: more are no history of a few kinds of operations. */
+/** The maximum number of distinct operation names. */
 const WORDS_MAX = 256;
-/** Event numbers beyond this do not fit. */
+/** The largest event index that fits in a column. */
 const INDEX_MAX = 0x7fff_ffff;
 
-/** Numbers for each key: its events, and its operations. */
+/** The offsets of the per-key counters for events and operations. */
 const [EVENTS, OPERATIONS] = [0, 1];
 const COUNTS = 2;
 
 export interface PackerOptions {
-  /** Made by another tool. */
+  /** Whether the file was written by another tool. */
   readonly foreign: boolean;
-  /** Are keys in the values (`[key value]`)? Default: no where a header of ours stands, else auto. */
+  /** Whether values are `[key value]` tuples. Defaults to `no` for files with a hermes header and `auto` otherwise. */
   readonly independent?: Independent | undefined;
-  /** What a failure by time-out says, where no header of ours stands. Default: failed. */
+  /** How to interpret a failure caused by a timeout in files without a hermes header. Defaults to `failed`. */
   readonly timedOut?: TimedOut | undefined;
 }
 
@@ -66,36 +66,36 @@ export class Packer {
   readonly final: FinalSample[] = [];
   readonly foreign: boolean;
   readonly timedOut: TimedOut;
-  /** Reads have answers here: one without says that there was nothing. */
+  /** Whether reads in this file have results, so that a read without one means that the key was absent. */
   answered: boolean;
-  /** Its operations can be read again only all together. */
+  /** Whether the operations were reordered, so that they can only be reread all at once. */
   reordered = false;
-  /** What the reader has to say. */
+  /** The reader's notes for the user. */
   readonly notes: string[] = [];
   header: HistoryHeader | undefined;
-  /** Line at which the scanner is. */
+  /** The current line number. */
   line = 0;
   readonly longTimes = new LongTimes();
   readonly #forms = new ValueForms(this.values);
   readonly #keys = new Keys();
   readonly #open = new OpenOperations();
   #operations = new Operations();
-  /** Per word: what models call it; is what such operations say written; is it a read. */
+  /** For each operation name, its standard name, whether it writes its value, and whether it is a read. */
   readonly #meant: string[] = [];
   readonly #writes: boolean[] = [];
   readonly #isRead: boolean[] = [];
-  /** It is too large for the ordinary reader. */
+  /** Whether operations have been spilled, which means that the history is too large for the general reader. */
   #isPutAway = false;
   #reads = 0;
   #nils = 0;
   #answersElsewhere = false;
-  /** Of invocations without a field for their key: a read asked with something; something with several parts was written. */
+  /** Whether, among invocations without a key field, any read had an argument and any write had a composite value. */
   #asksWith = false;
   #writesParts = false;
   readonly #independent: Independent | undefined;
-  /** Undefined: the first invocation tells. */
+  /** Whether values are key-value tuples. It is undefined until the first invocation decides. */
   #split: boolean | undefined;
-  /** `COUNTS` for each key, shifted by one: those without a key come first. */
+  /** `COUNTS` counters per key, indexed by key ID plus one. Index 0 is for operations without a key. */
   #counts = new Int32Array(64 * COUNTS);
 
   constructor({ foreign, independent, timedOut = 'failed' }: PackerOptions) {
@@ -106,17 +106,17 @@ export class Packer {
     this.#split = independent === 'yes' || (independent === 'no' ? false : undefined);
   }
 
-  /** Number of a key. */
+  /** Returns the ID of a key. */
   key(key: number | string): number {
     return this.#keys.id(key);
   }
 
-  /** All keys, by their numbers. */
+  /** All keys, indexed by ID. */
   get keys(): readonly (number | string)[] {
     return this.#keys.names;
   }
 
-  /** Number of a name of operations; −1: there are too many. */
+  /** Returns the ID of an operation name, or −1 if there are too many names. */
   word(told: string): number {
     const f = this.header === undefined ? nameOf(told) : told;
     const known = this.words.indexOf(f);
@@ -128,17 +128,20 @@ export class Packer {
     return this.words.push(f) - 1;
   }
 
-  /** May a key or a text stand there in two forms? Then the ordinary reader looks at them. */
+  /** Whether a key or string may occur in two representations, which only the general reader reconciles. */
   get mayMixText(): boolean {
     return this.header === undefined && (this.#forms.decomposed || mixesText(this.#keys.names));
   }
 
-  /** Nothing but reads: of accounts, perhaps, and then the ordinary reader knows what they are judged by. */
+  /**
+   * Whether the history contains only reads. They may be account reads, for which the general pipeline picks the
+   * checker.
+   */
   get onlyReads(): boolean {
     return this.header === undefined && this.words.join() === 'read';
   }
 
-  /** Takes an event with its number; false: it is none that can be packed. */
+  /** Adds an event with its index. Returns false if it is unsupported. */
   add(event: Scanned, index: number): boolean {
     if (index > INDEX_MAX && this.#isPutAway) throw tooLong();
     if (index > INDEX_MAX) return false;
@@ -163,7 +166,7 @@ export class Packer {
         unpair(event);
       }
     } else if (event.key >= 0 && event.key !== key) return false;
-    // That may be a key with its value: all events together tell.
+    // The pair may be a key-value tuple, which can only be decided from the whole history.
     else if (key < 0 && event.second !== NONE && this.#isRead[word] === true && this.#mayHoldKeys)
       return false;
     this.#settle(event);
@@ -176,12 +179,12 @@ export class Packer {
     return true;
   }
 
-  /** May keys stand in the values, if these look like it? */
+  /** Whether values that look like key-value tuples should be treated as such. */
   get #mayHoldKeys(): boolean {
     return (this.#independent ?? (this.header === undefined ? 'auto' : 'no')) === 'auto';
   }
 
-  /** Takes an invocation without a field for its key. True: its value may hold keys, or a transaction. */
+  /** Inspects an invocation without a key field, and returns whether its value may contain keys or a transaction. */
   #mayNameKeys({ f, value, second }: Scanned): boolean {
     if (value === NIL && second === NONE) return false;
     if (this.#isRead[f] === true) this.#asksWith = true;
@@ -190,12 +193,12 @@ export class Packer {
     return this.#asksWith && this.#writesParts && this.header === undefined;
   }
 
-  /** Operations that are kept. */
+  /** The number of operations in memory. */
   get size(): number {
     return this.#operations.n;
   }
 
-  /** Keeps only the operations that are still open. */
+  /** Spills all completed operations and keeps only the open ones in memory. */
   putAway(groups: KeyGroups): void {
     const open = new Operations();
     const busy = this.#open.busy();
@@ -208,7 +211,7 @@ export class Packer {
     this.#isPutAway = true;
   }
 
-  /** What is kept, after the last event. */
+  /** Returns the history after the last event has been added. */
   finish(txns?: Txns): PackedHistory {
     const keys = this.#keys.names;
     return {
@@ -242,8 +245,8 @@ export class Packer {
   }
 
   /**
-   * Takes the key out of a pair. Whether the history has its keys there the first invocation tells; one
-   * that says otherwise later makes it a history for the ordinary reader, which looks at all of them.
+   * Extracts the key from a tuple. The first invocation decides whether the history uses tuples. If a later one
+   * disagrees, the file is left to the general reader, which considers all events.
    */
   #splitInvocation(event: Scanned): boolean {
     const pair =
@@ -260,7 +263,7 @@ export class Packer {
     return true;
   }
 
-  /** What is written is the same in the invocation and in the success. */
+  /** Returns whether the completion of a write is consistent with its invocation. */
   #saysTheSame(ops: Int32Array, at: number, word: number, event: Scanned): boolean {
     const value = ops[at + VALUE] as number;
     const second = ops[at + SECOND] as number;
@@ -288,7 +291,7 @@ export class Packer {
     return i;
   }
 
-  /** What a success says beside what was asked for. */
+  /** Returns the ID of the result of a successful operation. */
   #answer(word: number, event: Scanned): number {
     if (this.#isRead[word] !== true) return event.result;
     this.#reads++;
@@ -301,10 +304,10 @@ export class Packer {
     return NIL;
   }
 
-  /** Gives the values of an event, without its key, the form in which they are kept. */
+  /** Normalizes the values of an event, after its key has been extracted, for storage. */
   #settle(event: Scanned): void {
     if (event.third !== NONE) {
-      // `[a [b c]]` where it is no key with a pair: a pair whose second is one value.
+      // If `[a [b c]]` is not a key with a pair, it is a pair whose second element is a single value.
       event.second = this.values.id(this.#whole(event.second, event.third));
       event.third = NONE;
     }
@@ -316,7 +319,7 @@ export class Packer {
     return second === NONE ? value : [value, this.values.of(second)];
   }
 
-  /** Rank of the event at hand among those of its key. */
+  /** Returns the rank of the current event among the events of its key. */
   #rank(key: number): number {
     const at = COUNTS * (key + 1) + EVENTS;
     if (at + COUNTS > this.#counts.length) this.#counts = wider(this.#counts, at + COUNTS);
@@ -328,12 +331,12 @@ export class Packer {
 
 function tooLong(): UserError {
   return new UserError(
-    'the events of so large a history may be numbered up to 2,147,483,647, and these go beyond.',
-    'Keys are judged each by itself: share them out among several files, each numbered from 0.',
+    'this history has event indices above 2,147,483,647, the maximum for a history of this size.',
+    'Keys are checked independently, so split them across several files, each indexed from 0.',
   );
 }
 
-/** What stands behind the key. */
+/** Shifts the event's values left to drop the key. */
 function unpair(event: Scanned): void {
   event.value = event.second;
   event.second = event.third;

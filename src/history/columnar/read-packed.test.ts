@@ -1,4 +1,6 @@
-/** The scanners say what the ordinary reader says, on histories of both notations, whole, cut and damaged. */
+/**
+ * The columnar readers must agree with the general reader on complete, chunked and corrupted histories in every format.
+ */
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -30,7 +32,7 @@ type Format = (typeof FORMATS)[number];
 const text = (history: History, format: Format): string =>
   [...writtenHistory(history, format)].join('');
 
-/** As programs write tables, and as a spreadsheet saves them in Europe. */
+/** The table dialects: standard CSV, and the variant that European spreadsheets export. */
 const TABLES = {
   'a table': ({ events }: History): string =>
     tableOf(['process', 'type', 'f', 'key', 'value', 'time'], events, (cell) =>
@@ -44,7 +46,7 @@ const TABLES = {
   'a table of operations': (history: History): string => tableOfOperations(history),
 } as const;
 
-/** `none`: what stands for an end that never came. */
+/** `none` is the placeholder for a missing end time. */
 function tableOfOperations(
   { events }: History,
   write: (time: number) => string = String,
@@ -58,7 +60,7 @@ function tableOfOperations(
   return ['client,op,key,value,start,end,status', ...rows].join('\n');
 }
 
-/** Invocations with their ends, in the order of these. */
+/** Pairs invocations with their completions, in completion order. */
 function operationsOf(events: readonly HistoryEvent[]): [HistoryEvent, HistoryEvent | undefined][] {
   const open = new Map<number | string, HistoryEvent>();
   const operations: [HistoryEvent, HistoryEvent | undefined][] = [];
@@ -85,7 +87,7 @@ function tableOf(
   return [names, ...rows].map((row) => row.map((cell) => quoted(String(cell))).join(separator));
 }
 
-/** Three keys, one after the other in time. */
+/** Generates a history of three keys that are used sequentially. */
 function registers(r: Random): History {
   const events: HistoryEvent[] = [];
   for (const [i, key] of [5, 'x', 70_000].entries())
@@ -100,7 +102,7 @@ function registers(r: Random): History {
   return { header: { hermes: 1, initial: 0 }, events, nemesis: [] };
 }
 
-/** What a key's columns say, by values. */
+/** Decodes the columns of a key into plain values. */
 function plain({ n, f, a, b, call, ret, values }: Columns): unknown {
   const rows = Array.from({ length: n }, (_, i) => [
     f[i],
@@ -112,7 +114,7 @@ function plain({ n, f, a, b, call, ret, values }: Columns): unknown {
   return rows;
 }
 
-/** Both readings of a history of registers, as columns; undefined: they hold something else. */
+/** Returns the columns from both readers, or undefined for a history that is not of registers. */
 function bothWays(written: string, packed: PackedHistory): [unknown, unknown] {
   const read = parseHistory(written);
   const { history, split } = splitKeys(read.history, read.foreign ? 'auto' : 'no');
@@ -133,17 +135,17 @@ const WRITERS: readonly (readonly [string, (history: History) => string])[] = [
 ];
 
 describe.each(WRITERS)('registers as %s', (_, write) => {
-  test('have the columns that the ordinary reader gives', () => {
+  test('yield the same columns as the general reader', () => {
     for (let i = 0; i < 100; i++) {
       const written = write(registers(random(`scan/${i}`)));
       const packed = packText(written);
-      if (packed === undefined) throw new Error(`seed ${i} is not packed`);
+      if (packed === undefined) throw new Error(`seed ${i} was declined by the columnar reader`);
       const [slow, fast] = bothWays(written, packed);
       expect(inOrder(fast)).toEqual(inOrder(slow));
     }
   });
 
-  test('are the same in blocks of any size', () => {
+  test('yield the same columns for any block size', () => {
     for (let i = 0; i < 30; i++) {
       const written = write(registers(random(`scan/${i}`)));
       const packed = packBlocks(inBlocks(written, random(`blocks/${i}`)));
@@ -151,7 +153,7 @@ describe.each(WRITERS)('registers as %s', (_, write) => {
     }
   });
 
-  test('damaged, are packed only as the ordinary reader reads them', () => {
+  test('are accepted after corruption only if the result matches the general reader', () => {
     let packedAnyway = 0;
     for (let i = 0; i < 800; i++) {
       const r = random(`damage/${i}`);
@@ -159,7 +161,7 @@ describe.each(WRITERS)('registers as %s', (_, write) => {
       const packed = packText(damaged);
       if (packed === undefined) continue;
       const [slow, fast] = bothWays(damaged, packed);
-      // Names of operations that are none leave it to the ordinary check.
+      // Unknown operation names fall back to the general pipeline.
       if (fast === undefined) continue;
       packedAnyway++;
       expect(inOrder(fast)).toEqual(inOrder(slow));
@@ -174,32 +176,32 @@ test.each<[string, (time: number) => string, string?]>([
   ['microseconds since 1970', (time) => String(since1970 / 1000n + BigInt(time))],
   ['nanoseconds since 1970', (time) => String(since1970 + BigInt(time)), '0'],
   [
-    'the largest number for no end',
+    'the largest integer as a missing end time',
     (time) => String(since1970 + BigInt(time)),
     `${2n ** 63n - 1n}`,
   ],
   ['a clock that passes a million', (time) => (999_990.25 + time).toFixed(2)],
   ['dates', (time) => new Date(1_700_000_000_000 + time).toISOString()],
-])('a table of operations with %s', (_, write, none) => {
+])('reads a table of operations with %s', (_, write, none) => {
   for (let i = 0; i < 30; i++) {
     const written = tableOfOperations(registers(random(`scan/${i}`)), write, none);
     const packed = packText(written);
-    if (packed === undefined) throw new Error(`seed ${i} is not packed`);
+    if (packed === undefined) throw new Error(`seed ${i} was declined by the columnar reader`);
     const [slow, fast] = bothWays(written, packed);
     expect(inOrder(fast)).toEqual(inOrder(slow));
   }
 });
 
-test('a table in which only some times have a fraction is left to the ordinary reader', () => {
+test('leaves a table in which only some times have a fraction to the general reader', () => {
   const write = (time: number): string => String(1_700_000_000 + time + (time > 9 ? 0.5 : 0));
   expect(packText(tableOfOperations(registers(random('scan/1')), write))).toBeUndefined();
 });
 
-/** Keys stand as they are first met, which may be in another row than their first event. */
+/** Keys are numbered in order of first appearance, which may differ from the order of their first events. */
 const inOrder = (keys: unknown): unknown =>
   (keys as unknown[]).map((key) => JSON.stringify(key)).toSorted();
 
-/** The bytes of a text in blocks; the first one tells the format and the kind. */
+/** Splits a text into blocks. The first block is long enough to identify the format and the transaction kind. */
 function inBlocks(written: string, r: Random): Buffer[] {
   const bytes = Buffer.from(written);
   const blocks: Buffer[] = [];
@@ -211,7 +213,7 @@ function inBlocks(written: string, r: Random): Buffer[] {
   return blocks;
 }
 
-/** A few bytes replaced, left out or said twice. */
+/** Replaces, deletes or duplicates a few bytes. */
 function damage(r: Random, whole: string): string {
   let damaged = whole;
   for (let times = 1 + r.below(2); times > 0; times--) {
@@ -244,7 +246,7 @@ function damage(r: Random, whole: string): string {
   return damaged;
 }
 
-/** What columns of transactions say, by values. */
+/** Decodes transaction columns into plain values. */
 const columns = ({ nameOf, ...txns }: Txns): unknown => ({
   ...txns,
   names: Array.from(txns.v, (v) => nameOf(v)),
@@ -268,18 +270,19 @@ describe.each(TXN_KINDS)('transactions of %s', (kind) => {
     ],
     nemesis: [],
   });
-  test.each(FORMATS)('as %s, in blocks of any size', (format) => {
+  test.each(FORMATS)('are read as %s with any block size', (format) => {
     for (let i = 0; i < 30; i++) {
       const written = text(history(`txn/${i}`, i % 2 === 0 ? 'serial' : 'rc'), format);
       const packed = packBlocks(inBlocks(written, random(`blocks/${i}`)));
-      if (packed?.txns === undefined) throw new Error(`seed ${i} is not packed`);
+      if (packed?.txns === undefined)
+        throw new Error(`seed ${i} was declined by the columnar reader`);
       const events = parseHistory(written).history.events;
       expect(columns(packed.txns)).toEqual(columns(columnsOf(events, kind)));
     }
   });
 
   test.each(FORMATS)(
-    'damaged, as %s, are packed only as the ordinary reader reads them',
+    'are accepted as corrupted %s only if the result matches the general reader',
     (format) => {
       let packedAnyway = 0;
       for (let i = 0; i < 500; i++) {
@@ -299,7 +302,7 @@ describe.each(TXN_KINDS)('transactions of %s', (kind) => {
 test.each([
   '{"process":"nemesis","type":"info","f":"x","value":null}\n',
   '{:process :nemesis, :type :info, :f :kill, :value {"n1" :killed}}\n',
-])('%s is told as the ordinary reader tells it', (written) => {
+])('reports %s in the same way as the general reader', (written) => {
   const { nemesis } = parseHistory(written).history;
   expect(nemesis).toHaveLength(1);
   expect(packText(written)?.nemesis).toEqual(nemesis);
@@ -308,43 +311,46 @@ test.each([
 describe('from files', () => {
   const dir = testFolder();
 
-  test.each(FORMATS)('some operations are read again from %s, gzipped or not', async (format) => {
-    const history = registers(random('again'));
-    const written = text(history, format);
-    const { events } = parseHistory(written).history;
-    const wanted = new Set(
-      events.filter((e) => e.type === 'invoke' && e.index % 3 === 0).map((e) => e.index),
-    );
-    const open = new Set<unknown>();
-    const expected = events.filter((e) => {
-      if (e.type !== 'invoke') return open.delete(e.process);
-      if (wanted.has(e.index)) open.add(e.process);
-      return wanted.has(e.index);
-    });
-    const path = join(dir, `h.${format}`);
-    await writeFile(path, written);
-    await writeFile(`${path}.gz`, gzipSync(written));
-    expect(await readEvents(path, wanted)).toEqual(expected);
-    expect(await readEvents(`${path}.gz`, wanted)).toEqual(expected);
-    for (const all of [wanted.size, 100 * wanted.size])
-      expect(await readOperations(path, wanted, all)).toEqual(expected);
-    await expect(readOperations(path, new Set([...wanted, 1e6]), 1)).rejects.toThrow(UserError);
-    expect((await readPacked(`${path}.gz`))?.n).toBe((await readPacked(path))?.n);
-    await writeFile(path, `${written.slice(0, 200)}\n[nonsense`);
-    await expect(readEvents(path, wanted)).rejects.toThrow(UserError);
-  });
+  test.each(FORMATS)(
+    'rereads selected operations from %s, with or without gzip',
+    async (format) => {
+      const history = registers(random('again'));
+      const written = text(history, format);
+      const { events } = parseHistory(written).history;
+      const wanted = new Set(
+        events.filter((e) => e.type === 'invoke' && e.index % 3 === 0).map((e) => e.index),
+      );
+      const open = new Set<unknown>();
+      const expected = events.filter((e) => {
+        if (e.type !== 'invoke') return open.delete(e.process);
+        if (wanted.has(e.index)) open.add(e.process);
+        return wanted.has(e.index);
+      });
+      const path = join(dir, `h.${format}`);
+      await writeFile(path, written);
+      await writeFile(`${path}.gz`, gzipSync(written));
+      expect(await readEvents(path, wanted)).toEqual(expected);
+      expect(await readEvents(`${path}.gz`, wanted)).toEqual(expected);
+      for (const all of [wanted.size, 100 * wanted.size])
+        expect(await readOperations(path, wanted, all)).toEqual(expected);
+      await expect(readOperations(path, new Set([...wanted, 1e6]), 1)).rejects.toThrow(UserError);
+      expect((await readPacked(`${path}.gz`))?.n).toBe((await readPacked(path))?.n);
+      await writeFile(path, `${written.slice(0, 200)}\n[nonsense`);
+      await expect(readEvents(path, wanted)).rejects.toThrow(UserError);
+    },
+  );
 
-  test('a torn end is noted, a file that is none is left', async () => {
+  test('notes a truncated tail and declines a file that is not a history', async () => {
     const path = join(dir, 'torn.jsonl');
     await writeFile(
       path,
       '{"hermes":1}\n{"process":0,"type":"invoke","f":"read"}\n{"process":0,"ty',
     );
     expect((await readPacked(path))?.notes).toEqual([
-      'line 3 is torn (the recorder was stopped while writing it) and was left out',
+      'line 3 is truncated (the recorder was stopped while writing it) and was skipped',
     ]);
     await writeFile(path, '{:process 0 :type :invoke :f :write :value 1}\n{:process 0');
-    expect((await readPacked(path))?.notes[0]).toContain('line 2 is torn');
+    expect((await readPacked(path))?.notes[0]).toContain('line 2 is truncated');
     expect(await readPacked(join(dir, 'none'))).toBeUndefined();
     await writeFile(`${path}.gz`, gzipSync('{"hermes":1}\n').subarray(0, 20));
     expect(await readPacked(`${path}.gz`)).toBeUndefined();
@@ -354,22 +360,25 @@ describe('from files', () => {
 const beside = fileURLToPath(new URL('../../../../shared/corpus/checkers', import.meta.url));
 const corpus = process.env['HERMES_CORPUS'] ?? beside;
 
-test.skipIf(!existsSync(corpus))('public and generated histories, each line of them', () => {
-  const files = globSync('**/*.{edn,edn.gz,jsonl,json}', { cwd: corpus });
-  let packedOnes = 0;
-  for (const file of files) {
-    const bytes = readFileSync(join(corpus, file));
-    const written = (file.endsWith('.gz') ? gunzipSync(bytes) : bytes).toString();
-    const packed = packText(written);
-    if (packed === undefined) continue;
-    packedOnes++;
-    if (packed.txns !== undefined) {
-      const { events } = parseHistory(written).history;
-      expect(columns(packed.txns), file).toEqual(columns(columnsOf(events, packed.txns.kind)));
-    } else {
-      const [slow, fast] = bothWays(written, packed);
-      if (fast !== undefined) expect(fast, file).toEqual(slow);
+test.skipIf(!existsSync(corpus))(
+  'agrees with the general reader on all public and generated histories',
+  () => {
+    const files = globSync('**/*.{edn,edn.gz,jsonl,json}', { cwd: corpus });
+    let packedOnes = 0;
+    for (const file of files) {
+      const bytes = readFileSync(join(corpus, file));
+      const written = (file.endsWith('.gz') ? gunzipSync(bytes) : bytes).toString();
+      const packed = packText(written);
+      if (packed === undefined) continue;
+      packedOnes++;
+      if (packed.txns !== undefined) {
+        const { events } = parseHistory(written).history;
+        expect(columns(packed.txns), file).toEqual(columns(columnsOf(events, packed.txns.kind)));
+      } else {
+        const [slow, fast] = bothWays(written, packed);
+        if (fast !== undefined) expect(fast, file).toEqual(slow);
+      }
     }
-  }
-  expect(packedOnes).toBeGreaterThan(100);
-});
+    expect(packedOnes).toBeGreaterThan(100);
+  },
+);

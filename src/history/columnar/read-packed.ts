@@ -1,6 +1,6 @@
 /**
- * Reads a history file into columns, fast, where it is of a usual form: JSON lines as the recorder writes
- * them, Jepsen's EDN, its logs, JSON, tables, each also gzipped. Anything else is left to the ordinary reader.
+ * The fast path for reading a history file into columns. It supports the recorder's JSON Lines, Jepsen's EDN and logs,
+ * JSON and tables, each optionally gzipped. Anything else is left to the general reader.
  */
 import { basename } from 'node:path';
 import type { Value } from '../../base/operation.ts';
@@ -29,50 +29,50 @@ import { TxnBuilder } from './txn-builder.ts';
 import { NIL, READ, type TxnKind, type Txns, UNKNOWN, isTxnKind } from './txns.ts';
 
 export interface PackedOptions {
-  /** As in `splitKeys`. Default: no where a header of ours stands, else auto. */
+  /** See `splitKeys`. Defaults to `no` for files with a hermes header and `auto` otherwise. */
   readonly independent?: Independent | undefined;
-  /** A table: which column is what. Default: by its first row. */
+  /** The column mapping for a table. By default it is inferred from the first row. */
   readonly map?: ColumnMap | undefined;
-  /** What a failure by time-out says. Default: that it failed. */
+  /** How to interpret a failure caused by a timeout. Defaults to `failed`. */
   readonly timedOut?: TimedOut | undefined;
-  /** The model asked for; default: the header's, else by the operations. */
+  /** The requested model. Defaults to the one in the header, or else is inferred from the operations. */
   readonly model?: string | undefined;
-  /** A history that is too large to be judged at once is handed out in parts. */
+  /** Receives the parts of a history that is too large to check at once. */
   readonly parts?: Parts;
-  /** Rows with whole operations that are held before some are handed on, if they stand in order. Default: a million. */
+  /** The number of operation rows to buffer before emitting events, if the rows are sorted. Defaults to one million. */
   readonly rows?: number;
-  /** Told how many bytes of the file were read, and how many it has. */
+  /** Called with the number of bytes read so far and the size of the file. */
   readonly onRead?: ((read: number, of: number) => void) | undefined;
-  /** Told the line that is not of a usual form. */
+  /** Called with the number of the first line that the columnar reader does not support. */
   readonly onOdd?: ((line: number) => void) | undefined;
 }
 
 export interface Parts {
-  /** Can operations of that name be judged so? */
+  /** Returns whether operations with this name can be checked in parts. */
   readonly knows: (f: string) => boolean;
   /**
-   * Takes some of the keys, with all their operations; the last part is the answer of `readPacked`. False: it is none
-   * that can be judged so.
+   * Consumes a subset of the keys with all their operations. The last part is returned by `readColumnar` instead.
+   * Returns false if the part cannot be checked this way.
    */
   take(part: PackedHistory): Promise<boolean>;
-  /** Operations that are kept in memory. Default: 12 million. */
+  /** The number of operations to keep in memory. Defaults to 12 million. */
   readonly room?: number;
 }
 
-/** Some 400 MB as they are read, and 900 MB while they are judged. */
+/** This many operations take about 400 MB while reading and 900 MB while checking. */
 const ROOM = 12_000_000;
-/** How many parts a history has for each time that it fills the room. */
+/** The number of parts to create for each multiple of the memory capacity. */
 const PARTS = 8;
-/** A key takes as much memory as so many operations while it is judged. */
+/** The memory that checking one key takes, expressed as a number of operations. */
 const KEY_WEIGHT = 24;
-/** Once operations are put away they fill no more than this share of the room. */
+/** Once spilling has started, operations use at most this fraction of the capacity. */
 const KEPT = 1 / 32;
 const ROWS = 1_000_000;
 
-/** Bytes that tell the format and the kind of transactions. */
+/** The number of bytes inspected to detect the format and the transaction kind. */
 const SNIFFED = 1 << 16;
 
-/** Undefined: this file is not of a usual form (or cannot be read at all). */
+/** Returns undefined if the file is unsupported or unreadable. */
 export async function readPacked(
   path: string,
   options: PackedOptions = {},
@@ -94,7 +94,7 @@ export async function readPacked(
   }
 }
 
-/** Hands out all parts but the last, which is the answer, if there are any. */
+/** Passes all parts but the last to `parts`, and returns the last. Returns the whole history if it was not split. */
 async function inParts(
   whole: PackedHistory | undefined,
   groups: KeyGroups | undefined,
@@ -107,8 +107,8 @@ async function inParts(
 }
 
 /**
- * Of a history that was packed, the operations with these event numbers (of their invocations), in order.
- * Throws a `UserError` if the file is another one by now.
+ * Rereads the operations whose invocations have the given event indices, in order. Throws a `UserError` if the file has
+ * changed.
  */
 export async function readEvents(
   path: string,
@@ -127,12 +127,15 @@ export async function readEvents(
   return picker.events();
 }
 
-/** The file is another one than it was. */
+/** Returns the error for a file that changed between two reads. */
 export function changed(path: string): UserError {
-  return new UserError(`${basename(path)} was changed while it was checked.`, 'Check it again.');
+  return new UserError(
+    `${basename(path)} was modified while it was being checked.`,
+    'Run the check again.',
+  );
 }
 
-/** The kind of transactions, by the first micro-operation that writes. */
+/** Infers the transaction kind from the first writing micro-operation. */
 function kindOf(begin: string, model: string | undefined): TxnKind | undefined {
   if (model !== undefined) return isTxnKind(model) ? model : undefined;
   const [, name] = /\[(?:"|:)(append|w)"?[ ,]/.exec(begin) ?? [];
@@ -143,24 +146,24 @@ function kindOf(begin: string, model: string | undefined): TxnKind | undefined {
 const READERS = { jsonl: JsonlReader, edn: FormReader, json: FormReader, log: LogReader } as const;
 
 interface Part {
-  /** The file may tell its format by its name. */
+  /** The path of the file, whose extension may identify the format. */
   readonly path?: string;
-  /** Takes a few of the events, and nothing else is kept. */
+  /** If set, only the events that the picker selects are kept. */
   readonly picker?: EventPicker;
 }
 
-/** A history from its first bytes to its last. */
+/** The state of one pass over a history file. */
 export class Reading {
   readonly #options: PackedOptions;
   readonly #part: Part;
-  /** Undefined: nothing was read yet. */
+  /** The reader is created when the first block arrives. */
   #reader: EventReader | undefined;
-  /** Undefined: memory has room for all. */
+  /** The spill file, which is undefined while everything fits in memory. */
   groups: KeyGroups | undefined;
-  /** Operations that were open, and stayed, when others were put away last. */
+  /** The number of open operations that stayed in memory after the last spill. */
   #open = 0;
   #refused = false;
-  /** Was room made for the whole file? */
+  /** Whether capacity has been reserved for the whole file. */
   #expects = false;
 
   constructor(options: PackedOptions, part: Part = {}) {
@@ -168,7 +171,7 @@ export class Reading {
     this.#part = part;
   }
 
-  /** So large a share of the file was taken: makes room for the rest. */
+  /** Reserves capacity or spills to disk, given the fraction of the file read so far. */
   expect(share: number): void {
     if (!this.#expects) this.#reader?.txns?.columns.expect(share);
     this.#expects = true;
@@ -186,7 +189,7 @@ export class Reading {
     this.#open = packer.size;
   }
 
-  /** −1: it is not of a usual form. */
+  /** Consumes a block, or returns −1 if the input is unsupported. */
   readonly take: Take = (bytes, last) => {
     if (this.#refused) return -1;
     this.#reader ??= this.#begin(bytes);
@@ -195,12 +198,12 @@ export class Reading {
     return taken;
   };
 
-  /** Everything was taken. Undefined: its columns would be of another model. */
+  /** Returns the history after all input has been consumed, or undefined if it needs the general reader. */
   finish(): PackedHistory | undefined {
     const { packer, txns } = this.#reader as EventReader;
     const { header } = packer;
     if (header === undefined && !packer.foreign)
-      packer.notes.push('no header line; model and initial value come from the flags');
+      packer.notes.push('no header line; the model and initial value are taken from the flags');
     if (packer.mayMixText || packer.onlyReads) return undefined;
     if (txns === undefined) return packer.finish();
     const model = this.#options.model ?? header?.model;
@@ -219,7 +222,7 @@ export class Reading {
     const foreign = format !== 'jsonl';
     const packer = new Packer({ foreign, independent, timedOut });
     const isNamed = format === 'json' && (map !== undefined || !isOurs(begin));
-    // Transactions are rare in tables.
+    // Transactions in tables are rare, so they are left to the general reader.
     if (format === 'csv' || isNamed) {
       if (kind !== undefined) return undefined;
       if (isNamed) return new JsonRowReader(packer, picker, { map, room });
@@ -237,12 +240,12 @@ export class Reading {
   }
 }
 
-/** Do texts stand for numbers in them? Then they are for the ordinary reader. */
+/** Returns whether the transactions may mix numbers and numeric strings, which only the general reader reconciles. */
 function txnsMixText(txns: Txns, isPlain: boolean): boolean {
   return mixesText(txns.keyNames) || (!isPlain && mixesText([...valuesOf(txns)]));
 }
 
-/** Every text, and if there is one the numbers: most histories have numbers alone. */
+/** Yields every string value and, only if there is one, every numeric value. Most histories contain only numbers. */
 function* valuesOf({ kind, f, v, listItems, odd, nameOf }: Txns): Iterable<Value> {
   const texts = new Set<number>();
   const writes = v.filter((_, m) => kind === 'rw-register' || f[m] !== READ);

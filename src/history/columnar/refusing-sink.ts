@@ -1,10 +1,13 @@
-/** Lets a reader of columns ask a part of the ordinary reader, which has the last word on what it refuses. */
+/**
+ * Lets a columnar reader call into the general reader's parsers. Any error makes it decline the file, so that the
+ * general reader reports the error.
+ */
 import type { RecordSink } from '../formats/record-sink.ts';
 
-/** Thrown in the place of what the ordinary reader has to say. */
+/** Thrown in place of the general reader's error. */
 class Refused extends Error {}
 
-/** Takes notes, and refuses everything else. */
+/** Returns a sink that accepts notes and throws on everything else. */
 export function refusingSink(note: (what: string) => void = () => {}): RecordSink {
   const refuse = (): never => {
     throw new Refused();
@@ -12,7 +15,7 @@ export function refusingSink(note: (what: string) => void = () => {}): RecordSin
   return { record: refuse, torn: refuse, refuse, note, answered() {} };
 }
 
-/** False: such a sink refused. */
+/** Runs `action`, and returns false if a rejecting sink threw. */
 export function asks(what: () => void): boolean {
   try {
     what();

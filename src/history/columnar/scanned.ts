@@ -1,4 +1,4 @@
-/** One event as numbers: what the readers of every notation hand on. */
+/** The numeric representation of one event, which the readers for all formats produce. */
 import type { Value } from '../../base/operation.ts';
 import { isMicros, withCasPair } from '../normalize/customs.ts';
 import { isValue } from '../history-parser.ts';
@@ -7,36 +7,36 @@ import type { LongTimes } from './long-times.ts';
 import { FAIL, INFO, OK } from './operations.ts';
 import { NONE, type Values } from './values.ts';
 
-/** Beside the ends of operations. */
+/** The event type of an invocation. It extends the completion states in `operations.ts`. */
 export const INVOKE = 4;
 
-/** The end of an operation where 0 or −1 stands, as programs write it that know of none. */
+/** The end time of an operation for which the file has 0 or −1, which programs use for a missing end. */
 export const NO_END = Number.NEGATIVE_INFINITY;
 
-/** What was absent is -1, of values `NONE`. */
+/** An absent field is -1, and an absent value is `NONE`. */
 export interface Scanned {
   process: number | string;
-  /** `INVOKE`, `OK`, `FAIL`, `INFO`. */
+  /** One of `INVOKE`, `OK`, `FAIL` or `INFO`. */
   type: number;
-  /** Number of the word. */
+  /** The ID of the operation name. */
   f: number;
   key: number;
-  /** The value; the first of a pair `[a b]`. */
+  /** The value, or `a` in a pair `[a b]`. */
   value: number;
-  /** The second of a pair; `b` in `[a [b c]]`. */
+  /** The element `b` in `[a b]` or `[a [b c]]`. */
   second: number;
-  /** `c` in `[a [b c]]`. */
+  /** The element `c` in `[a [b c]]`. */
   third: number;
   result: number;
   observed: number;
   index: number;
-  /** NaN: it has none. */
+  /** The time, or NaN if the event has none. */
   time: number;
-  /** Of a row that holds a whole operation: when that ended. */
+  /** The completion time, for a row that holds a whole operation. */
   ends: number;
-  /** Its error is that of a time-out. */
+  /** Whether the event's error indicates a timeout. */
   timedOut: boolean;
-  /** Where the micro-operations of a transaction begin. */
+  /** The offset at which a transaction's micro-operations start. */
   micros: number;
 }
 
@@ -48,21 +48,24 @@ export function noEvent(): Scanned {
   };
 }
 
-/** Where values and keys get their numbers. */
+/** Assigns IDs to values and keys. */
 export interface Numbering {
   readonly values: Pick<Values, 'id'>;
   readonly longTimes: LongTimes;
   key(key: number | string): number;
 }
 
-/** Whose events they are. */
+/** The history that the events are added to. */
 export interface Receiver {
   readonly foreign: boolean;
-  /** Number of a name of operations; −1: there are too many. */
+  /** Returns the ID of an operation name, or −1 if there are too many names. */
   word(f: string): number;
 }
 
-/** Number and time (-1, NaN: it has none); undefined: they are none that we write. */
+/**
+ * Returns the index and time of a record, using -1 and NaN for missing ones. Returns undefined if they are invalid in a
+ * native history.
+ */
 export function stampsOf(
   { index, time: given }: Record<string, unknown>,
   foreign: boolean,
@@ -86,7 +89,7 @@ interface Named {
   readonly values: Pick<Values, 'of'>;
 }
 
-/** The record that such an event of a table was. */
+/** Converts a scanned table event back into a record. */
 export function recordOf(
   { process, type, f, key, value, second, result, timedOut }: Scanned,
   { words, values, keys }: Named,
@@ -103,7 +106,7 @@ export function recordOf(
   };
 }
 
-/** A record of a client as such an event; undefined: it is none that can be packed. */
+/** Converts a client record into a scanned event, or returns undefined if it is unsupported. */
 export function scannedOf(
   given: Record<string, unknown>,
   numbering: Numbering,

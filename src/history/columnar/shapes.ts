@@ -1,10 +1,11 @@
 /**
- * The shapes of events, learned as they are met: text that stands in every event of a shape, and holes for what
- * changes. Most events of a file are of a few shapes, and one that is known needs no parser: its bytes are held
- * against the text, and its numbers go where they belong. What a shape means the full parser of its notation said
- * when it was met first (`learn-shape.ts`).
+ * Event templates, which are learned while reading. A template consists of literal text and holes for the variable
+ * parts. Most events in a file match one of a few templates and need no parser: their bytes are compared with the
+ * literal text, and the contents of the holes go straight to their fields. The meaning of a template comes from the
+ * format's full parser (`learn-template.ts`).
  *
- * All shapes are one tree of steps: behind each stands the next one, and `other` says which one to try in its place.
+ * All templates form one trie of steps. Each step is followed by its successor, and `other` gives the alternative to
+ * try if it does not match.
  */
 import { exactNumber } from '../exact-numbers.ts';
 import { saysTimedOut } from '../timed-out.ts';
@@ -14,45 +15,48 @@ import { NO_END, type Scanned } from './scanned.ts';
 import { PLAIN_MAX, type Values } from './values.ts';
 import { wider } from './wider.ts';
 
-/** Kinds of holes: a natural number, a negative one, text between quotes, the micro-operations of a transaction, a label. */
+/**
+ * The kinds of holes: a non-negative number, a negative number, a quoted string, a list of micro-operations and a
+ * label.
+ */
 export const [NUMBER, NEGATIVE, TEXT, MICROS, LABEL] = [0, 1, 2, 3, 4] as const;
 export type HoleKind = typeof NUMBER | typeof NEGATIVE | typeof TEXT | typeof MICROS | typeof LABEL;
 
-/** Fields of an event that come from holes. */
+/** The event fields that holes can fill. */
 export const FILLED = [
   ...(['process', 'index', 'time', 'key', 'value', 'second', 'third'] as const),
   ...(['result', 'observed', 'ends'] as const),
 ];
-/** Where the contents of a hole belong. */
+/** The possible destinations for the contents of a hole. */
 const FIELDS = [...FILLED, ...(['micros', 'error', 'nowhere'] as const)];
 export type Field = (typeof FIELDS)[number];
 const [PROCESS, INDEX, TIME, KEY, VALUE, SECOND] = [0, 1, 2, 3, 4, 5];
 const [THIRD, RESULT, OBSERVED, ENDS, ERROR, NOWHERE] = [6, 7, 8, 9, 11, 12];
 
 /**
- * Steps are four bytes of the text at once, with the last below 128, so that they are a positive number. Negative
- * ones are one byte (`BYTE` − it), a hole (`HOLE` − 16 × kind − field), the end of a shape.
+ * A non-negative step matches four bytes at once, the last of which is below 128. A negative step matches one byte
+ * (`BYTE` − byte) or a hole (`HOLE` − 16 × kind − field), or ends a template.
  */
 const [BYTE, HOLE, END] = [-1, -257, -1000];
-/** So many bytes behind those at hand may be looked at. */
+/** The number of bytes that may be read past the end of the buffer. */
 export const SLACK = 4;
-/** Numbers of more digits may not be exact. */
+/** Numbers with more digits may lose precision. */
 const DIGITS_MAX = 15;
 const [ZERO, NINE] = [0x30, 0x39];
-/** Steps in all: a history that needs more has too many shapes. */
+/** The maximum total number of steps. A history that needs more has too many templates. */
 const STEPS_MAX = 1 << 18;
 
-/** A byte, or a hole with its field. */
+/** A literal byte, or a hole with its field. */
 export type ShapePart = number | { readonly kind: HoleKind; readonly field: Field };
 
-/** In the place of what holes hold. */
+/** The placeholder for a field that a hole fills. */
 export const HELD = -0x7fff_fffd;
 
 export interface Shape {
   readonly steps: readonly ShapePart[];
-  /** What is the same in every event; `HELD` where a hole says it. */
+  /** The fields that are constant across events. The others are `FROM_HOLE`. */
   readonly fixed: Scanned;
-  /** Ends of lines in it. */
+  /** The number of newlines in the template. */
   readonly lines: number;
 }
 
@@ -69,16 +73,16 @@ export class Shapes {
   readonly #shapes: Shape[] = [];
   #code = new Int32Array(1 << 12);
   #other = new Int32Array(1 << 12);
-  /** Step 0 is none. */
+  /** Step 0 is reserved to mean no step. */
   #size = 1;
   #bytes: Buffer = Buffer.alloc(SLACK);
   #view = new DataView(this.#bytes.buffer);
-  /** Ends of lines in the event at hand. */
+  /** The number of newlines in the last matched event. */
   lines = 0;
 
   /**
-   * `micros`: reads the micro-operations that begin there; one after their end, 0 if they are none. `fractions`: a
-   * point in a number is a decimal one, and a time is the number that stands there.
+   * `micros` reads a list of micro-operations and returns the offset after it, or 0 on failure. `fractions` means that
+   * numbers may have a decimal point and that times are taken literally.
    */
   constructor(
     numbers: Numbers,
@@ -90,13 +94,13 @@ export class Shapes {
     this.#micros = micros;
   }
 
-  /** The bytes in which events are looked for; behind them there is `SLACK`. */
+  /** Sets the buffer to match against. It must be followed by `SLACK` readable bytes. */
   look(bytes: Buffer): void {
     this.#bytes = bytes;
     this.#view = new DataView(bytes.buffer, bytes.byteOffset);
   }
 
-  /** Reads the event that begins there into `event`; one after its end, or −1: its shape is not known. */
+  /** Reads the event at `from` into `event`. Returns the offset after it, or −1 if no template matches. */
   match(from: number, event: Scanned): number {
     const [code, other, view, bytes] = [this.#code, this.#other, this.#view, this.#bytes];
     let p = from;
@@ -113,7 +117,7 @@ export class Shapes {
           continue;
         }
       } else if (c === END) {
-        // What stands behind the bytes at hand is left over.
+        // Bytes past the end of the buffer are stale and must not match.
         if (p > bytes.length) return -1;
         this.#complete(event, this.#shapes[other[s] as number] as Shape);
         return p;
@@ -130,7 +134,7 @@ export class Shapes {
     }
   }
 
-  /** Learns a shape; false: there are too many. */
+  /** Adds a template. Returns false if there are too many. */
   add({ steps, ...shape }: Shape): boolean {
     if (this.#size + steps.length + 1 > STEPS_MAX) return false;
     const codes = codesOf(steps);
@@ -162,7 +166,7 @@ export class Shapes {
     this.#code[this.#size++] = code;
   }
 
-  /** One after what stands in a hole; 0: it is something else. */
+  /** Fills a hole and returns the offset after it, or 0 if the text does not match. */
   #fill(b: Buffer, from: number, hole: number, e: Scanned): number {
     return hole < 16 ? this.#number(b, from, hole, e) : this.#rare(b, from, hole, e);
   }
@@ -181,7 +185,7 @@ export class Shapes {
     this.lines = lines;
   }
 
-  /** One after a natural number that goes to this field; 0: there is none. */
+  /** Reads a non-negative integer into a field and returns the offset after it, or 0 if there is none. */
   #number(b: Buffer, from: number, field: number, e: Scanned): number {
     let p = from;
     let x = 0;
@@ -200,7 +204,7 @@ export class Shapes {
     return p;
   }
 
-  /** The same of a number with a fraction, where it is a time or says nothing. */
+  /** Reads a number with a fraction, which is supported only for times and ignored fields. */
   #fraction(b: Buffer, from: number, to: number, field: number, e: Scanned): number {
     if (!this.#fractions) return 0;
     if (field === NOWHERE) return to;
@@ -210,12 +214,15 @@ export class Shapes {
     return to;
   }
 
-  /** A time with these digits, `x` as a number; false: the full parser has to look at it. */
+  /**
+   * Stores a time whose digits are in the given range and whose numeric value is `x`. Returns false if it needs the
+   * full parser.
+   */
   #time(b: Buffer, from: number, to: number, field: number, x: number, e: Scanned): boolean {
     const { longTimes } = this.#numbers;
     let time = x;
     if (x > Number.MAX_SAFE_INTEGER) {
-      // The largest number of 64 bits may stand for no end.
+      // The largest 64-bit integer may be a placeholder for a missing end time.
       if (to - from > DIGITS_MAX + LOW || (field === ENDS && b[from] === NINE)) return false;
       time = longTimes.since(natural(b, from, to - LOW), natural(b, to - LOW, to));
     } else if (field === ENDS && x === 0) time = NO_END;
@@ -257,7 +264,7 @@ export class Shapes {
     else if (field === OBSERVED) e.observed = id;
   }
 
-  /** The same of the other kinds of holes. */
+  /** Fills the less common kinds of holes. */
   #rare(b: Buffer, from: number, hole: number, e: Scanned): number {
     const kind = hole >> 4;
     const field = hole & 15;
@@ -294,7 +301,7 @@ export class Shapes {
   }
 }
 
-/** The number with these digits. */
+/** Parses the digits in the given range. */
 function natural(b: Buffer, from: number, to: number): number {
   let x = 0;
   for (let p = from; p < to; p++) x = x * 10 + (b[p] as number) - ZERO;

@@ -1,6 +1,6 @@
 /**
- * Reads tables. What a row means the reader of tables says when a row of that shape is met first. Left to the ordinary
- * reader: events whose times go back, and texts over several lines.
+ * The columnar reader for tables. The general table parser interprets the first row of each template. Tables with
+ * decreasing event times or multi-line strings are left to the general reader.
  */
 import type { Operation, Row } from '../formats/in-time.ts';
 import type { Moment } from '../formats/moments.ts';
@@ -16,32 +16,32 @@ import { type Scanned, recordOf } from './scanned.ts';
 
 type Json = Record<string, unknown>;
 
-/** The ordinary reader of rows. */
+/** The general parser for rows. */
 export interface Table {
   readonly rows: Rows;
-  /** The last row goes on. */
+  /** Whether the last row continues on the next line. */
   readonly isOpen: boolean;
   line(text: string, number?: number): void;
   finish(): void;
 }
 
-/** Of more events than these, evidence does without the nodes and errors that only the ordinary reader keeps. */
+/** Above this number of events, the evidence omits the nodes and errors that only the general reader retains. */
 const READ_AGAIN_MAX = 200_000;
 
 export class TableReader extends LineReader {
   readonly #table: Table;
-  /** Knows the same columns, and takes rows that stand in no file. */
+  /** A second parser with the same columns, used for the synthetic rows that template learning generates. */
   readonly #trial: Table;
-  /** Rows that hold whole operations. */
+  /** The buffer for rows that hold whole operations. */
   #operations: OperationRows | undefined;
-  /** The first time. */
+  /** The first timestamp in the table. */
   #first: Moment | undefined;
   #begun = false;
-  /** Rows say more of an operation than is kept of it. */
+  /** Whether rows have fields that the columns do not retain. */
   #saysMore = false;
   readonly #room: number;
 
-  /** `room`: rows with whole operations that may be held before some are handed on. */
+  /** `capacity` is the number of operation rows to buffer before emitting events. */
   constructor(
     packer: Packer,
     picker: EventPicker | undefined,
@@ -68,7 +68,7 @@ export class TableReader extends LineReader {
     return notes === undefined ? -1 : taken;
   }
 
-  /** Takes the rows that are whole; answers as `scan` does. */
+  /** Consumes the complete rows. The return value is as for `scan`. */
   protected rows(last: boolean): number {
     return super.events(last);
   }
@@ -77,7 +77,7 @@ export class TableReader extends LineReader {
     return this.#operations?.add(event) ?? super.take(event, from);
   }
 
-  /** The row of an operation is no longer at hand. */
+  /** The row of a buffered operation is no longer available, so its record is reconstructed. */
   protected override recordAt(from: number, event: Scanned): Json | undefined {
     if (this.#operations === undefined) return super.recordAt(from, event);
     return { ...recordOf(event, this.packer), process: this.#operations.process };
@@ -97,7 +97,7 @@ export class TableReader extends LineReader {
     if ('begins' in found && isFault(found.invoke)) return false;
     const record = this.#recordOf(found);
     this.#saysMore ||= 'node' in record || 'error' in record;
-    // Where somebody writes an empty text, all rows tell together what it is.
+    // The meaning of an empty string can only be decided from the whole table.
     return record['value'] !== '' && !this.#table.rows.isUnsure && this.record(record, from, to);
   }
 
@@ -108,7 +108,8 @@ export class TableReader extends LineReader {
     this.tick = this.#first && this.#table.rows.tick(this.#first);
     if ('begins' in found) this.#operations = this.#operationRows();
     if (!this.#hasFractions) return;
-    // They count from the first, in nanoseconds: whole numbers in the same column would not.
+    // Fractional times are converted to nanoseconds since the first one, which a template would not do for integers in
+    // the same column.
     this.learns = false;
     this.tick = 1;
   }
@@ -126,18 +127,18 @@ export class TableReader extends LineReader {
   protected override parse(text: string): Json | undefined {
     if (!asks(() => this.#trial.line(text.replace(/\n$/, '')))) return undefined;
     const found = this.#trial.rows.handOn();
-    // Which run it is has to be looked at in each row.
+    // The run ID has to be checked in every row, so it must not become a hole.
     return this.#trial.rows.runs.isOther ? undefined : found && this.#recordOf(found);
   }
 
-  /** With its times as they stand there; an operation as its end. */
+  /** Converts a row to a record with its original times. An operation row becomes its completion. */
   #recordOf(found: Row | Operation): Json {
     if (!('begins' in found)) return { ...withNil(found.record), ...this.#time('time', found.at) };
     const { begins, ends, end } = found;
     return { ...(end && withNil(end)), ...this.#time('time', begins), ...this.#time('ends', ends) };
   }
 
-  /** Long ones by their digits. */
+  /** Converts a time to a record field, using a digit string for 64-bit times. */
   #time(name: string, at: Moment | undefined): Json {
     if (at === undefined) return {};
     const { whole, rest } = at;
@@ -148,7 +149,7 @@ export class TableReader extends LineReader {
   }
 }
 
-/** Are two times of one column written alike, so that their numbers can be compared? */
+/** Returns whether two times in a column use the same representation, so that they can be compared numerically. */
 function isAlike(first: Moment | undefined, time: Moment | undefined): boolean {
   if (time === undefined) return true;
   if (first === undefined) return false;
@@ -159,7 +160,7 @@ function isAlike(first: Moment | undefined, time: Moment | undefined): boolean {
   );
 }
 
-/** Some languages answer with an empty text where there is nothing. */
+/** Treats an empty string returned by a read as nil, because some languages use it for an absent value. */
 function withNil(event: Json): Json {
   return event['value'] === '' && ASKING.has(String(event['f']))
     ? { ...event, value: null }

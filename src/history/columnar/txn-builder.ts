@@ -1,4 +1,4 @@
-/** Takes a history of transactions event by event and keeps it as columns. */
+/** Builds the columns of a transactional history event by event. */
 import { IntList } from '../../base/int-list.ts';
 import type { Value } from '../../base/operation.ts';
 import { within } from '../../base/within.ts';
@@ -9,13 +9,13 @@ import type { Micros } from './micros.ts';
 import { INFO, OK, READ, type TxnKind, type Txns, UNKNOWN, WRITE } from './txns.ts';
 import { Values } from './values.ts';
 
-/** In the place of the end of micro-operations that an invocation does not tell. */
+/** The end offset of a transaction whose invocation does not list its micro-operations. */
 const NOT_SAID = -1;
 
-/** Numbers that room is made for at once: what is not used costs no memory, but addresses. */
+/** The maximum number of integers to reserve at once. Unused capacity costs address space but no memory. */
 const ROOM_MAX = 1 << 26;
 
-/** One transaction after the other, as they begin. Who is open belongs to the caller. */
+/** Transactions are added in invocation order. The caller tracks which ones are open. */
 export class TxnBuilder {
   readonly kind: TxnKind;
   readonly #type = new IntList();
@@ -34,7 +34,7 @@ export class TxnBuilder {
   readonly #lists = new LongestLists();
   readonly #values = new Values();
   readonly #processes = new Map<number | string, number>();
-  /** Completed well since the last barrier. */
+  /** The transactions that have committed since the last barrier. */
   readonly #waiting = new IntList();
   #n = 0;
 
@@ -42,14 +42,17 @@ export class TxnBuilder {
     this.kind = kind;
   }
 
-  /** So large a share of the history was taken: makes room for the rest, once, since large columns are slow to move. */
+  /**
+   * Reserves capacity for the whole history, given the fraction read so far, because large columns are slow to
+   * reallocate.
+   */
   expect(share: number): void {
     const perTxn = [this.#type, this.#lane, this.#invoked, this.#completed, this.#first, this.#end];
     for (const list of [...perTxn, this.#barrierOf, this.#of, this.#f, this.#key, this.#v])
       list.reserve(Math.min(ROOM_MAX, Math.ceil((1.05 * list.n) / share)));
   }
 
-  /** A transaction begins, and is to do that, if it says so; answers with its number. */
+  /** Adds a transaction with its requested micro-operations, if known, and returns its index. */
   invoke(process: number | string, event: number, asked: Micros | undefined): number {
     const t = this.#n++;
     if (this.#waiting.n > 0) this.#closeBarrier(t);
@@ -64,7 +67,7 @@ export class TxnBuilder {
     return t;
   }
 
-  /** What it did, with reads that saw nobody knows what. */
+  /** Appends the micro-operations, with the results of reads marked as unknown. */
   #add(t: number, { n, f, key, v }: Micros): void {
     for (let i = 0; i < n; i++) {
       this.#of.push(t);
@@ -75,8 +78,8 @@ export class TxnBuilder {
   }
 
   /**
-   * It ends. `event`: number of the completion, −1 without one; `said`: what it did, and what a success saw. False:
-   * that is something else than was asked for.
+   * Completes a transaction. `event` is the index of the completion or −1, and `reported` holds its micro-operations.
+   * Returns false if they differ from those of the invocation.
    */
   complete(t: number, type: number, event: number, said?: Micros): boolean {
     if (this.#end.a[t] === NOT_SAID) {
@@ -107,19 +110,19 @@ export class TxnBuilder {
     return true;
   }
 
-  /** Number of a key. */
+  /** Returns the ID of a key. */
   keyId(key: Value): number {
     const id = this.#keys.id(asKey(key));
     if (id === this.#lists.keys) this.#lists.addKey();
     return id;
   }
 
-  /** Are all values nil or small natural numbers? */
+  /** Whether all values are nil or small non-negative integers. */
   get isPlain(): boolean {
     return this.#values.size === 0;
   }
 
-  /** Number of a value, as `Values` has it. */
+  /** Returns the ID of a value, as encoded by `Values`. */
   valueId(value: Value): number {
     return this.#values.id(value);
   }

@@ -1,4 +1,4 @@
-/** Pairs the events of transactions, and hands what they say to the columns. */
+/** Pairs the invocations and completions of transactions and passes them to the column builder. */
 import type { MicroReader } from './micro-reader.ts';
 import { OpenOperations } from './open-operations.ts';
 import { INFO as INFO_EVENT, OK as OK_EVENT } from './operations.ts';
@@ -8,7 +8,7 @@ import { FAIL, INFO, OK, type Txns } from './txns.ts';
 
 export class TxnIntake {
   readonly columns: TxnBuilder;
-  /** Holds the micro-operations of the event at hand. */
+  /** The reader that holds the micro-operations of the current event. */
   readonly reader: MicroReader;
   readonly #open = new OpenOperations();
 
@@ -17,7 +17,7 @@ export class TxnIntake {
     this.reader = reader;
   }
 
-  /** Takes the event that was read last. False: it fits nowhere, or did something else than was asked for. */
+  /** Adds the event that was just read. Returns false if it cannot be paired or does not match its invocation. */
   add({ process, type, micros }: Scanned, event: number): boolean {
     const t = this.#open.of(process);
     const said = micros < 0 ? undefined : this.reader.micros;
@@ -31,7 +31,7 @@ export class TxnIntake {
     return this.columns.complete(t, end, event, said);
   }
 
-  /** With the transactions that never ended. */
+  /** Marks the transactions that never completed as indeterminate, and returns the columns. */
   finish(): Txns {
     for (const process of this.#open.busy())
       this.columns.complete(this.#open.of(process), INFO, -1);

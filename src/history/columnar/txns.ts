@@ -1,77 +1,81 @@
 /**
- * A history of transactions as columns: transactions in the order of their invocations, each with a
- * stretch of micro-operations (Kingsbury and Alvaro, Elle, 2020).
+ * A transactional history in columnar form. Transactions are in invocation order, and each owns a range of
+ * micro-operations (Kingsbury and Alvaro, Elle, 2020).
  *
- * A read of a list costs four bytes whatever its length: where it is the beginning of the key's longest
- * list only its length is kept. The others are kept aside as `odd`. Values that are small whole numbers
- * stand for themselves; others are interned to numbers below `NIL`.
+ * A list read takes four bytes regardless of its length, because only the length is stored if it is a prefix of the
+ * key's longest list. Other reads are stored separately in `divergent`. Small non-negative integers represent
+ * themselves, and other values are interned as IDs below `NIL`.
  */
 import type { Value } from '../../base/operation.ts';
 
 export const OK = 0;
-/** Nobody knows whether it happened. */
+/** The transaction is indeterminate. */
 export const INFO = 1;
-/** It did not happen. */
+/** The transaction aborted. */
 export const FAIL = 2;
 
 /** An append or a write. */
 export const WRITE = 0;
 export const READ = 1;
 
-/** `NIL`: a register that nobody wrote yet. `UNKNOWN`: what the read of a transaction that did not end well would have seen. */
+/**
+ * `NIL` is the value of an unwritten register. `UNKNOWN` is the result of a read in a transaction that is not known to
+ * have committed.
+ */
 export { NIL, NONE as UNKNOWN } from './values.ts';
 
 export const TXN_KINDS = ['list-append', 'rw-register'] as const;
 export type TxnKind = (typeof TXN_KINDS)[number];
 
-/** Is it the name of a kind of transactions? */
 export function isTxnKind(name: unknown): name is TxnKind {
   return TXN_KINDS.some((kind) => kind === name);
 }
 
 export interface Txns {
   readonly kind: TxnKind;
-  /** Transactions. */
+  /** The number of transactions. */
   readonly n: number;
-  /** OK, INFO or FAIL. */
+  /** The outcome of each transaction: OK, INFO or FAIL. */
   readonly type: Uint8Array;
-  /** Number of its process, as they are first met. */
+  /** The process ID of each transaction, assigned in order of first appearance. */
   readonly lane: Int32Array;
-  /** Event numbers of invocation and completion (−1: none). */
+  /** The event indices of each invocation and completion, or −1 if there is none. */
   readonly invoked: Int32Array;
   readonly completed: Int32Array;
-  /** First micro-operation, and one after the last. */
+  /** The half-open range of each transaction's micro-operations. */
   readonly first: Int32Array;
   readonly end: Int32Array;
-  /** Transaction of a micro-operation. */
+  /** The transaction that each micro-operation belongs to. */
   readonly of: Int32Array;
   readonly f: Uint8Array;
   readonly key: Int32Array;
-  /** Write: the value. Read of a register: the value. Read of a list: its length, or −1 − its place in `odd`. */
+  /**
+   * The value of a write or a register read. For a list read, it is the length, or −1 minus the index in `divergent`.
+   */
   readonly v: Int32Array;
-  /** What was recorded, where `v` was changed to judge it (first values of registers); for showing. */
+  /** The recorded values, for display, if `v` was rewritten to account for the initial values of registers. */
   readonly seen?: Int32Array;
-  /** Per key, where its longest list that was read begins in `listItems`; and one after the last. */
+  /** The offset of each key's longest list in `listItems`, followed by the end offset. */
   readonly listStart: Int32Array;
   readonly listItems: Int32Array;
-  /** Lists that are no prefix of their key's longest. */
+  /** The lists that are not a prefix of their key's longest list. */
   readonly odd: readonly Int32Array[];
-  /** Barrier that closed after the transaction completed well, or −1. */
+  /** The barrier that closed after each transaction committed, or −1. */
   readonly barrierOf: Int32Array;
-  /** First transaction invoked after a barrier closed; those up to the next barrier's follow. */
+  /** The first transaction invoked after each barrier closed. */
   readonly barrierFirst: Int32Array;
   readonly keyNames: readonly (number | string)[];
-  /** Process of each lane. */
+  /** The process name for each ID in `lane`. */
   readonly processes: readonly (number | string)[];
   nameOf(value: number): Value;
 }
 
-/** The longest list that was read of a key. */
+/** Returns the longest list read from a key. */
 export function longestOf({ listStart, listItems }: Txns, key: number): Int32Array {
   return listItems.subarray(listStart[key] as number, listStart[key + 1] as number);
 }
 
-/** The list that a read saw. */
+/** Returns the list that a read observed. */
 export function listOf(txns: Txns, m: number): Int32Array {
   const v = txns.v[m] as number;
   if (v < 0) return txns.odd[-1 - v] as Int32Array;

@@ -1,18 +1,20 @@
-/** What `same-text.ts` does for a whole history, event by event: a number that stands as text becomes that number. */
+/**
+ * Converts numeric strings to numbers event by event. It is the streaming equivalent of `normalize/canonical-text.ts`.
+ */
 import { IntList } from '../../base/int-list.ts';
 import { usualForm } from '../normalize/same-text.ts';
 import type { Scanned } from './scanned.ts';
 import { NIL, NONE, type Values } from './values.ts';
 
 export class ValueForms {
-  /** Every value so far was a text. */
+  /** Whether every value so far was a string. */
   textsOnly = true;
-  /** Events in which a number stood as text. */
+  /** The number of events that contained a numeric string. */
   numbersAsText = 0;
-  /** A text has another Unicode form, which is not put in its place. */
+  /** Whether any string has a different Unicode normal form. Such strings are not replaced. */
   decomposed = false;
   readonly #values: Values;
-  /** What each value of the table stands for. */
+  /** The normalized ID for each value in the table. */
   readonly #meant = new IntList();
 
   constructor(values: Values) {
@@ -34,7 +36,7 @@ export class ValueForms {
   #of(id: number): number {
     if (id >= NIL || id === NONE) return id;
     const meant = this.#meant;
-    // The table counts downward from below nil.
+    // Table IDs count downward from just below nil.
     while (meant.n < NIL - id) meant.push(this.#look(NIL - 1 - meant.n));
     return meant.a[NIL - 1 - id] as number;
   }

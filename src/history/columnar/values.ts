@@ -1,25 +1,25 @@
 /**
- * What stands for a value in a column: a whole number from 0 to 2^31 − 2 for itself, nil and whatever a table
- * holds as negative numbers. Equal values have equal numbers.
+ * Encodes values as 32-bit IDs for columns. Integers from 0 to 2^31 − 2 represent themselves, and nil and interned
+ * values are negative. Equal values have equal IDs.
  */
 import type { Value } from '../../base/operation.ts';
 import { LargeMap } from './large-map.ts';
 
 export const NIL = -1;
-/** No value at all. */
+/** The ID for an absent value, as distinct from nil. */
 export const NONE = -0x8000_0000;
-/** Largest whole number that stands for itself. */
+/** The largest integer that represents itself. */
 export const PLAIN_MAX = 0x7fff_fffe;
-/** Number of the first value in the table; the others follow downward. */
+/** The ID of the first interned value. Later IDs count downward. */
 const FIRST = -2;
 
 export class Values {
   readonly #table: Value[] = [];
   readonly #plain = new LargeMap<number | string>();
-  /** Lists and bytes, by their text. */
+  /** The IDs of lists and byte strings, keyed by their JSON text. */
   readonly #structured = new LargeMap<string>();
 
-  /** How many there are in the table. */
+  /** The number of interned values. */
   get size(): number {
     return this.#table.length;
   }
@@ -37,7 +37,7 @@ export class Values {
     return this.#of(this.#plain, x, x);
   }
 
-  /** The value that a number stands for. */
+  /** Returns the value for an ID. */
   of(id: number): Value {
     if (id >= 0) return id;
     return id === NIL ? null : (this.#table[FIRST - id] as Value);

@@ -1,17 +1,18 @@
-/** Addresses that were called, as keys: `http://n1:80/kv?key=a&quorum=true` becomes `/kv?key=a`. */
+/** Derives keys from request URLs. For example, `http://n1:80/kv?key=a&quorum=true` becomes `/kv?key=a`. */
 import { ASKING } from './row-record.ts';
 
 type Json = Record<string, unknown>;
 
-/** An event with the parameters of its address. */
+/** An event with the query parameters of its URL. */
 interface Called {
   readonly event: Json;
   readonly parameters: readonly string[];
 }
 
 /**
- * Leaves of each key what names a thing: no host, and of the parameters only those that all have, with values that both
- * questions and others name, since what is written and how to read stands there, too. Says so where some are left.
+ * Reduces each URL to the part that identifies a resource. It drops the host and keeps only the parameters that every
+ * request has and whose values occur in both reads and writes, because others carry the written value or read options.
+ * Returns a note if any parameters are kept.
  */
 export function keysIn(events: readonly Json[]): string[] {
   const calls = events.map((event): Called => ({ event, parameters: parametersIn(event['key']) }));
@@ -23,8 +24,8 @@ export function keysIn(events: readonly Json[]): string[] {
           .flatMap(({ parameters }) => parameters),
       ),
   );
-  // What is never the same in both tells requests apart, what some leave out says how, and what each client always
-  // says tells who asks.
+  // A parameter that reads and writes never share is a request ID, an optional one is an option, and one that is
+  // constant per client identifies the client.
   const common = new Set([...asked].filter((each) => given.has(each)).map(nameOf));
   const names = [...common].filter(
     (name) =>
@@ -42,11 +43,11 @@ export function keysIn(events: readonly Json[]): string[] {
   }
   if (shared.size === 0) return [];
   return [
-    `keys are the addresses with their ${[...shared].join(', ')}, and no other parameters; --map key=FIELD says otherwise`,
+    `keys are the URLs with their ${[...shared].join(', ')} and no other parameters; override with --map key=FIELD`,
   ];
 }
 
-/** Has each client a value of its own for this parameter? */
+/** Returns whether this parameter has a distinct, constant value for each client. */
 function isOfClients(calls: readonly Called[], name: string): boolean {
   if (/^(?:k|key|name|object|register|variable)$/i.test(name)) return false;
   const said = new Map<unknown, string>();

@@ -1,6 +1,6 @@
 /**
- * Histories as tables: perhaps a title and empty rows, a row of names, then one row per event, or one per operation
- * with the times at which it began and ended. Without names `--map` numbers the columns.
+ * Reads histories stored as tables. A table has an optional title, a header row, and then either one row per event or
+ * one row per operation with its start and end times. Without a header, `--map` identifies the columns by number.
  */
 import { exactNumber, parseJson } from '../exact-numbers.ts';
 import { ednValue, formAt } from './edn.ts';
@@ -21,12 +21,15 @@ import { Rows } from './rows.ts';
 import { isOperation, outcomeOf, typeOf } from './words.ts';
 
 const SEPARATORS = ['\t', ';', ',', '|'];
-/** Columns under each other, as programs print them; in one blank only where every word is a name that we know. */
+/**
+ * The separators of space-aligned columns. A single space is accepted only if every word in the header is a known field
+ * name.
+ */
 const BLANKS = ['  ', ' '];
-/** Rows that may stand before the names. */
+/** The maximum number of rows that may precede the header. */
 const ABOVE = 20;
 
-/** Does a text begin with a row of names that tell what is what? */
+/** Returns whether the text starts with a recognizable header row. */
 export function isCsv(begin: string): boolean {
   return begin
     .split(/\r?\n/, ABOVE)
@@ -36,27 +39,27 @@ export function isCsv(begin: string): boolean {
 interface Header {
   readonly columns: Columns;
   readonly separator: string;
-  /** Undefined: the row holds no names, but an event. */
+  /** The column names, or undefined if the first row is an event rather than a header. */
   readonly names: readonly string[] | undefined;
 }
 
-/** Most tables have a few words that stand in every row. */
+/** The size of the cache of non-numeric cells. Most tables repeat a few words in every row. */
 const WORDS_MAX = 1000;
 
-/** Takes a table line by line. */
+/** Parses a table line by line. */
 export class CsvEvents {
   readonly #sink: RecordSink;
   readonly #map: ColumnMap;
   readonly rows: Rows;
   #separators = [...SEPARATORS, ...BLANKS];
   #header: Header | undefined;
-  /** The likeliest row of names so far, and what is wrong with it. */
+  /** The most plausible header row so far, and the reason why it was rejected. */
   #refused: { why: string; row: string; line: number; fields: number } | undefined;
-  /** A row that goes on in the next line: a quote is open. */
+  /** The start of a row that continues on the next line because a quote is open. */
   #open = '';
   #line = 0;
   #numerals = new Numerals('');
-  /** Cells without digits that were met, and what they hold. */
+  /** A cache of the values of cells without digits. */
   readonly #words = new Map<string, string | null>();
 
   constructor(sink: RecordSink, map: ColumnMap = {}) {
@@ -65,7 +68,7 @@ export class CsvEvents {
     this.rows = new Rows(sink, map);
   }
 
-  /** `number`: where it stands; default: behind the one before. */
+  /** `number` is the line number, which defaults to the one after the previous line. */
   line(text: string, number = this.#line + 1): void {
     this.#line = number;
     const row = this.#open + text.replace(/\r$/, '');
@@ -75,7 +78,7 @@ export class CsvEvents {
     if (cells !== undefined) this.#take(cells, row);
   }
 
-  /** Is a quote open at the end of the last line? */
+  /** Whether a quote is open at the end of the last line. */
   get isOpen(): boolean {
     return this.#open !== '';
   }
@@ -88,7 +91,7 @@ export class CsvEvents {
     this.rows.finish();
   }
 
-  /** A row that may hold the names, or stand above them. */
+  /** Handles a row that is either the header or precedes it. */
   #above(row: string): void {
     const [, separator] = /^"?sep=(.)"?$/i.exec(row.trim()) ?? [];
     if (separator !== undefined) {
@@ -97,7 +100,7 @@ export class CsvEvents {
     }
     if (row.trim() === '' || /^[\s;,|]*$/.test(row)) return;
     const found = headerOf(row, this.#separators, this.#map);
-    // A first event below names that are not clear tells nothing of them.
+    // A data row after an ambiguous header must not be taken for a headerless table.
     if (typeof found === 'object' && found.names === undefined && (this.#refused?.fields ?? 0) > 1)
       this.#refuseNames();
     if (typeof found === 'string') {
@@ -114,12 +117,10 @@ export class CsvEvents {
     if (names === undefined) this.#take(cellsOf(row, by) ?? [], row);
     else if (Object.keys(this.#map).length === 0)
       this.#sink.note(
-        `columns: ${toldMap(columns, names).join(',')} (by the ${this.#line === 1 ? 'first row' : `row of names, line ${this.#line}`}; --map says otherwise)`,
+        `columns: ${toldMap(columns, names).join(',')} (from the ${this.#line === 1 ? 'first row' : `header on line ${this.#line}`}; override with --map)`,
       );
     else if (numbered(this.#map['start'] ?? this.#map['type'] ?? '', names.length) !== -1)
-      this.#sink.note(
-        `line ${this.#line} is taken as the names of the columns, and as no operation`,
-      );
+      this.#sink.note(`line ${this.#line} was read as the header, not as an operation`);
   }
 
   #refuseNames(): void {
@@ -130,13 +131,13 @@ export class CsvEvents {
   #take(cells: readonly string[], row: string): void {
     if (cells.every((cell) => RULE.test(cell.trim()))) return;
     const { columns, separator, names } = this.#header as Header;
-    // The names stand again where files were put together.
+    // The header is repeated where files were concatenated.
     if (names?.every((name, i) => name === cells[i]?.trim()) === true) return;
     if (names !== undefined && BLANKS.includes(separator) && cells.length !== names.length) {
-      // pandas numbers the rows, and has no name for that.
+      // pandas adds an unnamed index column.
       if (cells.length === names.length + 1) return this.#take(cells.slice(1), row);
       this.#sink.refuse(
-        `${cells.length} words stand under ${names.length} names: which is missing? Save the table with tabs or commas.`,
+        `the row has ${cells.length} cells but the header has ${names.length}, so the columns are ambiguous. Save the table with tabs or commas.`,
         row,
         this.#line,
       );
@@ -156,7 +157,10 @@ export class CsvEvents {
     this.rows.take(columns, values, row, this.#line);
   }
 
-  /** A cell as a value: a number, a list, nothing, or text. `loose`: numbers may have marks of all kinds; times always. */
+  /**
+   * Parses a cell as a number, a list, nil or a string. `loose` allows locale-specific separators in numbers, which
+   * times always allow.
+   */
   #value(cell: string, loose: boolean, isTime: boolean, row: string): unknown {
     if (/^(nil|null|none|nan)?$/i.test(cell)) return null;
     if (/^[-+]?\d/.test(cell)) return this.#number(cell, loose, isTime, row);
@@ -164,7 +168,7 @@ export class CsvEvents {
     return /^[["{]|^\(\s*[-\d'"]/.test(cell) ? formOf(cell) : cell;
   }
 
-  /** What is no number stays text, and so do long fractions: a double would round them. */
+  /** Parses a number. Anything else stays a string, as do long fractions, which a double would round. */
   #number(cell: string, loose: boolean, isTime: boolean, row: string): unknown {
     const plain =
       loose || isTime || THOUSANDS.test(cell)
@@ -174,7 +178,7 @@ export class CsvEvents {
     if (exponent !== undefined) {
       if (digits.length >= Number(exponent)) return Number(plain.replace(',', '.'));
       this.#sink.refuse(
-        `"${cell}" is a number that a spreadsheet has shortened: its last digits are lost. Export the table again with that column as text.`,
+        `"${cell}" was rounded by a spreadsheet and has lost its last digits. Export the table again with that column formatted as text.`,
         row,
         this.#line,
       );
@@ -183,7 +187,7 @@ export class CsvEvents {
   }
 }
 
-/** The whole number that a cell holds, as programs write it; −1: it is none, or a long one. */
+/** Parses a plain non-negative integer. Returns −1 for anything else, including very long numbers. */
 function naturalIn(cell: string): number {
   const { length } = cell;
   if (length === 0 || length > 15 || (length > 1 && cell.startsWith('0'))) return -1;
@@ -196,26 +200,29 @@ function naturalIn(cell: string): number {
   return x;
 }
 
-/** Nothing, or what parts the names from the rows in a table of Markdown. */
+/** Matches an empty cell or the separator row of a Markdown table. */
 const RULE = /^[-:=+]*$/;
 
-/** Letters and digits as wide as Chinese characters become ordinary ones. */
+/** Converts full-width letters and digits to their ASCII forms. */
 function plainWidth(cell: string): string {
   return /[\uFF01-\uFF5E]/.test(cell) ? cell.normalize('NFKC') : cell;
 }
 
-/** A list, as JSON, Python or EDN write it; else the text itself. */
+/** Parses a list in JSON, Python or EDN syntax, or returns the text unchanged. */
 function formOf(cell: string): unknown {
   try {
     return /^\(|'/.test(cell) ? parsePrinted(cell) : parseJson(cell);
   } catch {
-    // It may be EDN.
+    // Fall through and try EDN.
   }
   const found = formAt(cell);
   return found?.isLast === true ? ednValue(found.form) : cell;
 }
 
-/** What a row of names, or with numbered columns a first event, says; a sentence: why it is neither. */
+/**
+ * Parses a row as a header, or as the first event of a table with numbered columns. Returns an error message if it is
+ * neither.
+ */
 function headerOf(row: string, separators: readonly string[], map: ColumnMap): Header | string {
   let why: { text: string; fields: number } | undefined;
   for (const separator of separators) {
@@ -230,10 +237,13 @@ function headerOf(row: string, separators: readonly string[], map: ColumnMap): H
     if (why === undefined || fields > why.fields) why = { text: found, fields };
   }
   const alone = columnsOf([row.trim()], map);
-  return why?.text ?? (typeof alone === 'string' ? alone : 'it has one column only.');
+  return why?.text ?? (typeof alone === 'string' ? alone : 'it has only one column.');
 }
 
-/** Jepsen's `history.txt`, as a spreadsheet saves it: process, type, operation, value, error; also without colons. */
+/**
+ * Recognizes Jepsen's `history.txt` as saved by a spreadsheet, with the columns process, type, operation, value and
+ * error.
+ */
 function asTold([process = '', type = '', f = '']: readonly string[]): Columns | undefined {
   const told = /^:\w/.test(f) || isOperation(f);
   return /^:?[\w.-]+$/.test(process) && told && typeOf(type) !== undefined
@@ -241,9 +251,9 @@ function asTold([process = '', type = '', f = '']: readonly string[]): Columns |
     : undefined;
 }
 
-/** The columns of a table that begins with an event: all are numbered, and the cells are what they should be. */
+/** Returns the columns of a headerless table if `--map` numbers all of them and the first row matches. */
 function unnamed(cells: readonly string[], map: ColumnMap): Columns | undefined {
-  // Empty cells at the end of a row may be left out.
+  // A row may omit trailing empty cells, so allow any column number.
   const places = columnsIn(map).map(([field, told]) => [field, numbered(told, Infinity)]);
   if (places.length === 0 || places.some(([, at]) => at === -1)) return undefined;
   const { outcome, ...others } = Object.fromEntries(places) as Columns;
@@ -258,14 +268,14 @@ function unnamed(cells: readonly string[], map: ColumnMap): Columns | undefined 
   return fits ? columns : undefined;
 }
 
-/** With whatever marks between its digits. */
+/** Returns whether the cell looks like a time, with any digit separators. */
 function tellsTime(cell: string): boolean {
   return (
     /^[-+]?\d[\d\s.,'’]*(?:e[-+]?\d+)?$/i.test(plainWidth(cell)) || momentOf(cell) !== undefined
   );
 }
 
-/** The cells of a row; undefined: a quote is open at its end. */
+/** Splits a row into cells, or returns undefined if it ends inside quotes. */
 function cellsOf(row: string, separator: string): string[] | undefined {
   if (BLANKS.includes(separator)) return row.trim().split(separator === ' ' ? /\s+/ : /\s{2,}/);
   if (!row.includes('"')) return row.split(separator);

@@ -1,8 +1,8 @@
-/** Clocks that show the time of day, or minutes and seconds alone, and begin anew while operations go on. */
+/** Handles timestamps without a date, such as a time of day, which can wrap around during a run. */
 import type { Place } from './in-time.ts';
 import { type Moment, later, passed } from './moments.ts';
 
-/** What a row tells: who began something, and when it ended. */
+/** The client and times of one row. */
 export interface Shown extends Place {
   readonly who: unknown;
   readonly begins: Moment;
@@ -10,8 +10,8 @@ export interface Shown extends Place {
 }
 
 /**
- * From when on the times of these rows count, so that earlier ones are of the next round; undefined: all are of one. A
- * row: there the times go back too far, and nobody knows whether that is the next round.
+ * Returns the time at which the run started, so that earlier times belong to the next period, or undefined if the clock
+ * did not wrap. Returns a row instead if the times jump backward there and a wraparound cannot be confirmed.
  */
 export function beginOf(rows: readonly Shown[], round: number): number | Shown | undefined {
   const goesBack = (far: number): Shown | undefined =>
@@ -23,17 +23,17 @@ export function beginOf(rows: readonly Shown[], round: number): number | Shown |
   const times = rows
     .flatMap(({ begins, ends = begins }) => [Number(begins.whole), Number(ends.whole)])
     .toSorted((a, b) => a - b);
-  // The clock showed nothing for most of its round: there it all began.
+  // If the times leave most of the period unused, the run started at the end of that gap.
   const first = times.find((at, i) => at - (times[i - 1] ?? at) > 0.75 * round);
   return first ?? (isByClient(rows) ? undefined : goesBack(0.4 * round));
 }
 
-/** The time as it counts. */
+/** Adds one period to a time that comes after the wraparound. */
 export function inRound(at: Moment, first: number, round: number): Moment {
   return Number(at.whole) < first ? later(at, round) : at;
 }
 
-/** Do rows stand client by client, and were all clients there at the same time? */
+/** Returns whether the rows are grouped by client and all clients overlap in time. */
 function isByClient(rows: readonly Shown[]): boolean {
   const spans = new Map<unknown, [first: number, latest: number]>();
   let last: unknown;

@@ -1,25 +1,24 @@
 /**
- * Jepsen's histories: maps of EDN, one a line, spread over lines, or all in one vector, which may stand in a larger
- * map (`{:history […]}`); with or without tags (`#jepsen.history.Op{…}`). Takes the text in pieces, gives one record
- * after the other.
+ * Reads Jepsen's EDN histories incrementally. Events are maps, optionally tagged (`#jepsen.history.Op{…}`). They may be
+ * on one or several lines each, or in one vector that may itself be inside a map (`{:history […]}`).
  */
 import { type Edn, EdnError, EdnMap, EdnReader, ednValue } from './edn.ts';
 import type { NamedFields } from './named-fields.ts';
 
-/** A map that holds a history: up to the bracket in front of the events. */
+/** Matches the start of a map that wraps a history, up to the bracket before the events. */
 const AROUND =
   /\{(?:(?!:type|:process)[^]){0,2000}?:(?:history|operations|ops|events)\s*(?=\[\s*[{#])/y;
 
-/** Reads pieces of whole lines. */
+/** Parses chunks that consist of whole lines. */
 export class EdnEvents {
   readonly #fields: NamedFields;
-  /** What was not a whole form yet, and the line on which it begins. */
+  /** The text of an incomplete form, and the line on which it starts. */
   #rest = '';
   #line = 1;
-  /** The history stands in a map, or in a piece of a program: `(def h (h/history […]))`. */
+  /** Whether the history is nested in a map or in code such as `(def h (h/history […]))`. */
   #hasMore = false;
 
-  /** Do events stand in the file itself? */
+  /** Whether events have been found at the top level of the file. */
   get #isFlat(): boolean {
     return !this.#hasMore && this.#fields.count > 0;
   }
@@ -28,7 +27,7 @@ export class EdnEvents {
     this.#fields = fields;
   }
 
-  /** Lines; the last one whole. */
+  /** Parses a chunk that ends with a complete line. */
   push(text: string): void {
     const all = this.#rest + text;
     const reader = new EdnReader(all);
@@ -42,7 +41,7 @@ export class EdnEvents {
       const c = reader.peek();
       if (c === '') break;
       countTo(reader.at);
-      // Brackets around all events.
+      // Skip the brackets that enclose all events.
       if ('[]()'.includes(c) && !isCall(all, reader.at)) {
         reader.at++;
         this.#hasMore ||= c === '(' && /[a-z]/.test(reader.peek());
@@ -62,12 +61,12 @@ export class EdnEvents {
     this.#rest = all.slice(reader.at);
   }
 
-  /** After the last piece. A form that is not whole is a torn end. */
+  /** Finishes parsing. An incomplete last form counts as a truncated tail. */
   finish(): void {
     const { sink } = this.#fields;
     if (this.#rest.trim() !== '') {
       if (!isTorn(this.#rest))
-        sink.refuse('what begins here does not end.', this.#rest, this.#line);
+        sink.refuse('the form that starts here is never closed.', this.#rest, this.#line);
       sink.torn(this.#line);
     }
     this.#fields.finish();
@@ -97,15 +96,15 @@ export class EdnEvents {
   #event(form: Edn, text: string): void {
     const record = ednRecord(form);
     if (this.#hasMore && record?.['type'] === undefined) return;
-    // What Jepsen's generators hand out beside operations.
+    // Jepsen's generators also emit these pseudo-operations.
     if (record?.['type'] === 'log' || record?.['type'] === 'sleep') return;
     if (record === undefined)
-      return this.#fields.sink.refuse('this is no map; every event is one.', text, this.#line);
+      return this.#fields.sink.refuse('expected an event map.', text, this.#line);
     this.#fields.record(record, text, this.#line);
   }
 }
 
-/** An event as Knossos' own functions make it: `(invoke-op 0 :write 1)`. */
+/** Matches an event written as a call to one of Knossos's constructors, such as `(invoke-op 0 :write 1)`. */
 const CALL = /\((?:[\w.]+\/)?(?:invoke|ok|fail|info)(?:-op)?\s/y;
 
 function isCall(text: string, at: number): boolean {
@@ -113,12 +112,12 @@ function isCall(text: string, at: number): boolean {
   return CALL.test(text);
 }
 
-/** Is it the torn end of a file? Where other events begin behind it, something was never closed. */
+/** Returns whether the text is a truncated tail. If more events start inside it, a bracket is missing instead. */
 export function isTorn(rest: string): boolean {
   return !/\n\s*[{#]/.test(rest);
 }
 
-/** A form as an event; undefined: it is none. */
+/** Converts a form to an event record, or returns undefined if it is not an event. */
 export function ednRecord(form: Edn): Record<string, unknown> | undefined {
   if (Array.isArray(form)) return inPlaces(form) ?? madeBy((form as readonly Edn[]).map(ednValue));
   if (!(form instanceof EdnMap)) return undefined;
@@ -133,7 +132,7 @@ export function ednRecord(form: Edn): Record<string, unknown> | undefined {
   return record;
 }
 
-/** The same of a vector with the fields in the order of `history.txt`. */
+/** Converts a vector with the fields in the order of `history.txt`. */
 function inPlaces([process, type, f, value = null, error]: readonly Edn[]):
   | Record<string, unknown>
   | undefined {
@@ -143,7 +142,7 @@ function inPlaces([process, type, f, value = null, error]: readonly Edn[]):
 
 const TYPES = new Set(['invoke', 'ok', 'fail', 'info']);
 
-/** What a call of such a function makes; undefined: it is another one. */
+/** Converts a call to a Knossos constructor, or returns undefined for any other list. */
 function madeBy([name, process, f, value = null]: readonly unknown[]):
   | Record<string, unknown>
   | undefined {
@@ -151,7 +150,7 @@ function madeBy([name, process, f, value = null]: readonly unknown[]):
   return type === undefined || f === undefined ? undefined : { process, type, f, value };
 }
 
-/** What a fault did is told by name, not in pairs. */
+/** Converts a nemesis value, representing maps as objects rather than lists of pairs. */
 function fieldsOf(form: Edn): unknown {
   if (form === 'true' || form === 'false') return form === 'true';
   if (!(form instanceof EdnMap)) return Array.isArray(form) ? form.map(fieldsOf) : form;

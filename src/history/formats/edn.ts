@@ -1,22 +1,21 @@
 /**
- * Extensible data notation, as Clojure prints it: every form that Jepsen's histories hold.
+ * A parser for extensible data notation (EDN) as Clojure prints it, covering every form in Jepsen's histories.
  *
- * Total: whatever the text, the answer is a form, "the text ends inside a form", or an `EdnError` with
- * the place. What a history's `Value` cannot hold is brought to the nearest thing that it can:
- * keywords and symbols become strings without their colon, sets become sorted lists, maps lists of pairs,
- * integers beyond 2^53 and ratios their digits as strings. Tags (`#inst`, records, `#object`) give way to
- * what they tag.
+ * For any input, it returns a form, reports that the text ends inside a form, or throws an `EdnError` with the
+ * position. Forms that a history's `Value` cannot represent are approximated. Keywords and symbols become strings
+ * without the colon, sets become sorted lists, maps become lists of pairs, and ratios and integers beyond 2^53 become
+ * strings. Tags such as `#inst`, records and `#object` are dropped in favor of the tagged form.
  */
 import type { Value } from '../../base/operation.ts';
 import { exactNumber } from '../exact-numbers.ts';
 
-/** A map: keys and values by turns, in the order in which they were written. */
+/** A map, stored as alternating keys and values in source order. */
 export class EdnMap {
   readonly items: readonly Edn[];
   constructor(items: readonly Edn[]) {
     this.items = items;
   }
-  /** The value of a keyword, without its colon and namespace; undefined: it is not there. */
+  /** Returns the value for a keyword, given without its colon, or undefined if it is absent. */
   get(name: string): Edn | undefined {
     for (let i = 0; i < this.items.length; i += 2)
       if (this.items[i] === name) return this.items[i + 1];
@@ -26,7 +25,7 @@ export class EdnMap {
 
 export type Edn = null | number | string | readonly Edn[] | EdnMap;
 
-/** What is wrong, and where in the text. */
+/** A syntax error with its offset in the text. */
 export class EdnError extends Error {
   override name = 'EdnError';
   readonly at: number;
@@ -36,11 +35,11 @@ export class EdnError extends Error {
   }
 }
 
-/** Thrown to the outermost form only: the text ended too early. */
+/** Signals that the text ended inside a form. It is caught at the top level. */
 class Incomplete extends Error {}
 
 const DEPTH_MAX = 200;
-/** Character codes that end a token. */
+/** The character codes that end a token. */
 const DELIMITER = new Uint8Array(128);
 for (const c of ' \t\r\n,()[]{}";') DELIMITER[c.charCodeAt(0)] = 1;
 const CHARACTERS: Readonly<Record<string, string>> = {
@@ -53,15 +52,18 @@ const CHARACTERS: Readonly<Record<string, string>> = {
 };
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r', b: '\b', f: '\f' };
 
-/** Numbers of so many digits are exact. */
+/** Integers with up to this many digits are exact. */
 const EXACT_DIGITS = 15;
-/** Keywords that were met, by a hash of their letters: a history has few, and needs no new text for each. */
+/**
+ * A cache of keywords, indexed by hash. A history has few distinct keywords, so this avoids allocating a string for
+ * each occurrence.
+ */
 const KEYWORDS = Array.from({ length: 1024 }, () => '');
 
-/** Reads the forms of a text one after the other. */
+/** Reads the forms in a text sequentially. */
 export class EdnReader {
   readonly #text: string;
-  /** Where the next form is looked for. */
+  /** The offset at which the next form is read. */
   at: number;
 
   constructor(text: string, at = 0) {
@@ -69,7 +71,7 @@ export class EdnReader {
     this.at = at;
   }
 
-  /** Skips blanks, commas and comments; the character that stands there, or '' at the end. */
+  /** Skips whitespace, commas and comments, and returns the next character, or '' at the end. */
   peek(): string {
     const text = this.#text;
     for (; this.at < text.length; this.at++) {
@@ -86,7 +88,10 @@ export class EdnReader {
     return '';
   }
 
-  /** The next form; undefined: the text ends inside it (`at` then stands where it began). Throws `EdnError`. */
+  /**
+   * Returns the next form. If the text ends inside it, returns undefined and leaves `at` unchanged. Throws `EdnError`
+   * on a syntax error.
+   */
   next(): Edn | undefined {
     const start = this.at;
     try {
@@ -126,13 +131,13 @@ export class EdnReader {
       case ']':
       case ')':
       case '}':
-        throw new EdnError(`"${c}" closes nothing`, this.at);
+        throw new EdnError(`unmatched "${c}"`, this.at);
       default:
         return this.#atom();
     }
   }
 
-  /** A word, number or keyword. */
+  /** Reads a symbol, number or keyword. */
   #atom(): Edn {
     const text = this.#text;
     const start = this.at;
@@ -149,7 +154,7 @@ export class EdnReader {
       return atom(text.slice(start, end));
     const known = KEYWORDS[hash] as string;
     if (known.length === end - start - 1 && text.startsWith(known, start + 1)) return known;
-    // As the name of a field it is a text of its own, and keeps no block of the file alive.
+    // Using the slice as a property name forces a copy, so that it does not keep the whole block alive.
     return (KEYWORDS[hash] = Object.keys({ [text.slice(start + 1, end)]: 0 })[0] as string);
   }
 
@@ -170,11 +175,11 @@ export class EdnReader {
   #map(depth: number): EdnMap {
     const start = this.at;
     const items = this.#list('}', depth);
-    if (items.length % 2 !== 0) throw new EdnError('a map with a key that has no value', start);
+    if (items.length % 2 !== 0) throw new EdnError('a map has a key without a value', start);
     return new EdnMap(items);
   }
 
-  /** Passes over `#_ form`; what stands behind. */
+  /** Skips any `#_ form` and returns the next character. */
   #discard(depth: number): string {
     for (;;) {
       const c = this.peek();
@@ -251,7 +256,10 @@ export class EdnReader {
   }
 }
 
-/** The form that begins there, where it ends, and whether it is the last; undefined: there is no whole one. */
+/**
+ * Parses the form at `from`, and returns it with its end offset and whether it is the last. Returns undefined if it is
+ * incomplete or malformed.
+ */
 export function formAt(
   text: string,
   from = 0,
@@ -277,7 +285,7 @@ function atom(token: string): Edn {
   return exactNumber(bare) ?? bare;
 }
 
-/** The same as a value of a history. */
+/** Converts a form to a history value. */
 export function ednValue(form: Edn): Value {
   if (form instanceof EdnMap) return pairsOf(form);
   if (typeof form !== 'object' || form === null) return form;
@@ -291,7 +299,7 @@ function pairsOf({ items }: EdnMap): Value {
   return pairsByName(pairs);
 }
 
-/** The members of a set, which whoever wrote it may name in any order. */
+/** Sorts the members of a set, which may have been printed in any order. */
 function inOneOrder(members: readonly Edn[]): readonly Edn[] {
   if (members.every((member) => typeof member === 'number'))
     return members.toSorted((a, b) => a - b);
@@ -299,7 +307,7 @@ function inOneOrder(members: readonly Edn[]): readonly Edn[] {
   return pairsByName(named).map(([, member]) => member);
 }
 
-/** A map as a value: whoever wrote it may name its fields in any order. */
+/** Sorts the entries of a map by key, so that equal maps have equal values. */
 export function pairsByName<Pair extends readonly [unknown, unknown]>(
   pairs: readonly Pair[],
 ): readonly Pair[] {

@@ -1,11 +1,11 @@
 /**
- * Which column of a table, or which field of a JSON object, is what: by `--map`, or else by the names, where they
- * leave no doubt.
+ * Maps the columns of a table or the fields of a JSON object to event fields, using `--map` or else names that are
+ * unambiguous.
  */
 import { UserError } from '../../base/user-error.ts';
 import { isOperation, typeOf } from './words.ts';
 
-/** What a column may be, each with the names by which it is known. */
+/** The event fields, each with the column names that identify it. */
 const FIELDS = {
   process: ['process', 'p', 'client', 'thread', 'worker', 'session'],
   type: ['type', 'event', 'eventtype', 'phase'],
@@ -30,12 +30,12 @@ const FIELDS = {
 export type Field = keyof typeof FIELDS;
 const FIELD_NAMES = Object.keys(FIELDS) as Field[];
 
-/** Names of a field that holds what came back. */
+/** The names of a field that holds an operation's result. */
 export const RESULT_NAMES: readonly string[] = FIELDS.result;
 
-/** What an operation is done to may be called by its kind. */
+/** The key column may be named after the kind of object. */
 const THING = /^(?:register|variable|lock|mutex|resource|queue|topic|list|set|counter|account)$/;
-/** Names that count where no better one is there: `threadId`, `Operation Type`. */
+/** Fallback names, such as `threadId` or `Operation Type`, which are used if there is no better match. */
 const ALSO: Readonly<Partial<Record<Field, RegExp>>> = {
   process:
     /^(?:process|client|thread|worker|session)(?:id|name|no|number)$|^(?:conn|connection|tid|pid|user|owner|holder|actor|goroutine)(?:id)?$/,
@@ -54,7 +54,7 @@ const ALSO: Readonly<Partial<Record<Field, RegExp>>> = {
   error:
     /^(?:err|exception|failure|message|errormessage|errmsg|errno|err(?:or)?code|sqlstate|exit(?:code|status)|returncode|rc|failed|timeout|timedout|aborted|crashed)$/,
 };
-/** Names that may say something else, too: what they hold counts where nothing in the file speaks against it. */
+/** Ambiguous names, which are used only if nothing in the file contradicts that interpretation. */
 const UNSURE: Readonly<Partial<Record<Field, RegExp>>> = {
   outcome: /code$/,
   key: new RegExp(`^(?:path|uri|url)$|${THING.source}`),
@@ -62,64 +62,70 @@ const UNSURE: Readonly<Partial<Record<Field, RegExp>>> = {
   error: /^(?:message|timeout)$/,
   run: /^(?:seed|iteration|round|rep)/,
 };
-/** What an operation is called by itself tells its two events from others, where no client is named. */
+/** If no client is named, an operation ID pairs an invocation with its completion. */
 const OWN_NAME = /^(?:op|operation|call|request|req)?id$/;
-/** A column of any of these names says what its words say: what kind of event it is. */
+/** A column with one of these names is the event type if its values are event types. */
 const ANY_KIND = ['kind', 'msg', 'message'];
-/** `success` of 1 and 0. */
+/** Matches the names of boolean success columns. */
 const TRUTH =
   /^(?:success|ok|succeeded|successful|acked|acknowledged|applied|swapped|acquired|granted)$/;
 
-/** Do 1 and 0 in a column of this name say whether an operation succeeded? */
+/** Returns whether 1 and 0 in a column with this name mean success and failure. */
 export function isTruth(name: string): boolean {
   return TRUTH.test(bareName(name));
 }
 
-/** Which column each field is in: its name, or its number, from 1. And what operations are called: `read=0`. */
+/**
+ * The parsed `--map`. It maps each field to a column name or 1-based number, and each operation to its name in the
+ * file, as in `read=0`.
+ */
 export type ColumnMap = Readonly<Record<string, string>>;
 
-/** What it says of columns. */
+/** Returns the entries of the map that assign columns. */
 export function columnsIn(map: ColumnMap): readonly (readonly [Field, string])[] {
   return Object.entries(map).filter((pair): pair is [Field, string] =>
     Object.hasOwn(FIELDS, pair[0]),
   );
 }
 
-/** What it says of operations: each by what it is called. */
+/** Returns the operations that the map renames, keyed by their name in the file. */
 export function operationsIn(map: ColumnMap): ReadonlyMap<unknown, string> {
   return new Map(
     Object.entries(map).flatMap(([name, called]) => (isOperation(name) ? [[called, name]] : [])),
   );
 }
 
-/** Where each field stands, from 0. */
+/** The zero-based column index of each field. */
 export type Columns = Readonly<Partial<Record<Field, number>>> & {
-  /** Fields that were found by a name that may say something else. */
+  /** The fields that were matched by an ambiguous name. */
   readonly unsure?: ReadonlySet<Field>;
-  /** Jepsen's own: a read of nil says nothing there, as in its other files. */
+  /** Whether these are Jepsen's field names, in which case reads of nil are ignored as in its other formats. */
   readonly isJepsens?: boolean;
 };
 
-/** `process=client,f=op` as a map. Throws a `UserError`. */
+/** Parses a `--map` argument such as `process=client,f=op`. Throws a `UserError` if it is invalid. */
 export function columnMap(text: string): ColumnMap {
   const pairs = text.split(',').map((part) => {
     const [, field = '', column = ''] = /^\s*(\w+)\s*=\s*(.+?)\s*$/.exec(part) ?? [];
     if (Object.hasOwn(FIELDS, field) || isOperation(field)) return [field, column] as const;
     throw new UserError(
-      `--map ${part}: ${field === '' ? 'expected FIELD=COLUMN' : `there is no field "${field}"`}.`,
-      `Fields are ${FIELD_NAMES.join(', ')}; a column is named, or numbered from 1. Operations may stand there too, with what they are called: read=0.`,
+      `--map ${part}: ${field === '' ? 'expected FIELD=COLUMN' : `unknown field "${field}"`}.`,
+      `The fields are ${FIELD_NAMES.join(', ')}. A column is given by name or by number, starting at 1. Operations can be mapped too, as in read=0.`,
     );
   });
   return Object.fromEntries(pairs);
 }
 
-/** What is known beside the names: the first values; `isLater`: an event before said what is done. */
+/**
+ * Hints in addition to the names: the values of the first row, and whether an earlier event already named the
+ * operation.
+ */
 interface Known {
   readonly values?: readonly unknown[];
   readonly isLater?: boolean;
 }
 
-/** Where the fields stand among these names; a sentence says why that is not clear. */
+/** Locates each field among the column names, or returns an error message if that is ambiguous. */
 export function columnsOf(
   names: readonly string[],
   map: ColumnMap,
@@ -130,34 +136,34 @@ export function columnsOf(
   for (const [field, told] of columnsIn(map)) {
     const at = placeOf(told, names);
     if (at === -1)
-      return `there is no column "${told}" for --map ${field}=${told}; there are ${names.join(', ')}.`;
+      return `there is no column "${told}" for --map ${field}=${told}; the columns are ${names.join(', ')}.`;
     columns[field] = at;
   }
   const taken = new Set(Object.values(columns));
   const found = guessed(names, values);
-  // Who uses three of our names means them.
+  // A file that uses all three of Jepsen's core names is assumed to follow its conventions.
   const jepsens = OURS.every((name) => names.includes(name));
   for (const field of FIELD_NAMES) {
     const all = (found[field] ?? []).filter((at) => !taken.has(at));
-    // Two times of one event say the same of its order.
+    // Two timestamps of one event imply the same order, so either will do.
     const own = jepsens || field === 'time' ? all.find((at) => names[at] === field) : undefined;
-    // A field of the event itself goes before those of objects in it.
+    // A top-level field takes precedence over fields of nested objects.
     const outer = all.filter((at) => names[at]?.includes('.') === false);
     const places = own !== undefined ? [own] : outer.length === 1 ? outer : all;
     if (columns[field] !== undefined || places.length === 0) continue;
     if (places.length > 1)
-      return `the columns ${places.map((at) => names[at]).join(' and ')} could both be "${field}": say which with --map ${field}=COLUMN.`;
+      return `the columns ${places.map((at) => names[at]).join(' and ')} could both be "${field}": choose one with --map ${field}=COLUMN.`;
     const [at = 0] = places;
     columns[field] = at;
     if (UNSURE[field]?.test(bareName(names[at] ?? '')) === true) unsure.add(field);
   }
-  // An event takes no time: with a duration it is a whole operation.
+  // An event is instantaneous, so a row with a duration is a whole operation.
   const { type, duration, start, time } = columns;
   if (type === undefined && duration !== undefined && start === undefined && time !== undefined) {
     columns.start = time;
     delete columns.time;
   }
-  // Whole operations have no kinds of events: what is called a type then is the operation.
+  // Whole operations have no event type, so a type column names the operation.
   if (columns.start !== undefined && columns.f === undefined && columns.type !== undefined) {
     columns.f = columns.type;
     delete columns.type;
@@ -172,33 +178,33 @@ export function columnsOf(
 
 function missing(columns: Columns, names: readonly string[], isLater: boolean): string | undefined {
   const { start, end, duration, value, result, txn } = columns;
-  // Operations with both of their times need nobody who did them; steps of transactions not even times.
+  // Operations with start and end times need no process, and statements of transactions need no times either.
   const alone =
     txn !== undefined ||
     (start !== undefined && (end ?? duration) !== undefined && (value ?? result) !== undefined);
   for (const field of ['process', 'f'] as const)
     if (columns[field] === undefined && !(field === 'f' ? isLater : alone))
-      return `no column is known to be the ${field === 'f' ? 'operation' : field}: say which with --map ${field}=COLUMN; there are ${names.join(', ')}.`;
+      return `cannot determine which column is the ${field === 'f' ? 'operation' : field}: specify it with --map ${field}=COLUMN; the columns are ${names.join(', ')}.`;
   return (columns.type ?? start ?? txn) === undefined
-    ? 'no column says what each row is: --map type=COLUMN (invoke, ok, fail, info), or --map start=COLUMN,end=COLUMN for one row per operation.'
+    ? 'no column gives the event type: use --map type=COLUMN (invoke, ok, fail, info), or --map start=COLUMN,end=COLUMN for one row per operation.'
     : undefined;
 }
 
 const OURS = ['process', 'type', 'f'];
 
-/** Do these names say key, value or time by another one than ours? */
+/** Returns whether the key, value or time field has a nonstandard name. */
 export function speaksOtherwise(names: readonly string[]): boolean {
   const found = guessed(names);
   const others = ['key', 'value', 'time'] as const;
   return others.some((field) => found[field] !== undefined && !names.includes(field));
 }
 
-/** How many fields these names tell. */
+/** Counts the fields that these names identify. */
 export function fieldsIn(names: readonly string[]): number {
   return Object.keys(guessed(names)).length;
 }
 
-/** The parts of the map as it would be typed. */
+/** Formats the column assignments in `--map` syntax. */
 export function toldMap(
   { unsure: _, isJepsens: __, ...columns }: Columns,
   names: readonly string[],
@@ -217,23 +223,23 @@ function guessed(
     if (field !== undefined) (found[field] ??= []).push(at);
   }
   const kind = ANY_KIND.map((name) => bare.indexOf(name)).find((at) => typeOf(values[at]));
-  // Beside a start any other of these is a remark.
+  // If there is a start time, a `msg` or `message` column is only a comment.
   if (kind !== undefined && (found.start === undefined || bare[kind] === 'kind'))
     found.type ??= [kind];
   for (const [field, also] of Object.entries(ALSO) as [Field, RegExp][]) {
     const at = bare.findIndex((name, i) => i !== found.type?.[0] && also.test(name));
     if (at !== -1) found[field] ??= [at];
   }
-  // Alone it holds the time, too.
+  // A date column is the timestamp if there is no separate time.
   if (found.date?.[0] === found.time?.[0])
     delete found[(found.start ?? found.end) === undefined ? 'date' : 'time'];
-  // Of HTTP; other addresses may tell what is done.
+  // Only an HTTP URL is a key. Other URLs may name the operation instead.
   const address = bare.findIndex((name) => /^(?:path|uri|url)$/.test(name));
   if (address !== -1 && bare.includes('method')) found.key ??= [address];
   const moments = MOMENTS.map(([, moment]) => bare.findIndex((name) => moment.test(name)));
   if (!moments.includes(-1) && (found.start ?? found.end ?? found.type) === undefined)
     for (const [i, [field]] of MOMENTS.entries()) found[field] = [moments[i] as number];
-  // `t0` and `t1`.
+  // Numbered times such as `t0` and `t1` are the start and the end.
   const [first, second] = found.time ?? [];
   if (first !== undefined && second !== undefined && /\d$/.test(names[first] ?? '')) {
     found.start ??= [first];
@@ -255,23 +261,26 @@ function guessed(
   return found;
 }
 
-/** What an operation is called, in a column of any name. */
+/** Returns the operation that a value names, if any. */
 function operationIn(value: unknown): string | undefined {
   const word = typeof value === 'string' ? value.toLowerCase() : '';
   return isOperation(word) ? word : undefined;
 }
 
-/** Behind the name of a time: `t_ns`, `startMs`, `time (µs)`. */
+/** Matches the unit suffix of a time column, as in `t_ns`, `startMs` or `time (µs)`. */
 const UNIT = /[_ (]+(?:ns|us|µs|ms|s|sec|seconds|nanos|micros|millis)\)?$/i;
 const UNIT_IN_CAPITALS = /(?:Ns|Us|Ms|(?:Unix)?Nanos?|Micros|Millis)$/;
 
-/** The unit that the name of a time tells. */
+/** Returns the unit in the name of a time column, if any. */
 export function unitOf(name: string): string | undefined {
   const [unit] = UNIT.exec(name) ?? UNIT_IN_CAPITALS.exec(name) ?? [];
   return unit?.replaceAll(/[_ ()]/g, '').toLowerCase();
 }
 
-/** `request_time` and `response_time`: these are times where both are there, and no better ones. */
+/**
+ * Names such as `request_time` and `response_time`, which are used as start and end if both exist and there is no
+ * better match.
+ */
 const MOMENTS = [
   [
     'start',
@@ -283,7 +292,10 @@ const MOMENTS = [
   ],
 ] as const;
 
-/** Letters alone; of `input.key` the part behind the last point, and `output.value` is the answer. */
+/**
+ * Reduces a column name to lowercase letters. A nested name such as `input.key` uses its last part, except that
+ * `output.value` is the result.
+ */
 function bareName(name: string): string {
   const [, around = '', inner = name] = /^(\w+)\.(?:.*\.)?([^.]+)$/.exec(name) ?? [];
   const bare = inner
@@ -304,7 +316,7 @@ function bareName(name: string): string {
   return ['value', 'val', 'v'].includes(bare) ? 'result' : bare;
 }
 
-/** By its name, else by its number; −1: there is none. */
+/** Finds a column by name or else by number. Returns −1 if there is none. */
 export function placeOf(column: string, names: readonly string[]): number {
   const named = names.indexOf(column);
   if (named !== -1) return named;
@@ -313,7 +325,7 @@ export function placeOf(column: string, names: readonly string[]): number {
   return alike === -1 ? numbered(column, names.length) : alike;
 }
 
-/** −1: it is no number of a column. */
+/** Converts a 1-based column number to an index, or returns −1 if it is not valid. */
 export function numbered(column: string, count: number): number {
   const number = Number(column);
   return Number.isInteger(number) && number >= 1 && number <= count ? number - 1 : -1;

@@ -42,7 +42,7 @@ test.each([
   ['[1', 'incomplete'],
   ['"x', 'incomplete'],
   ['true', 'true'],
-])('%s is %j', (text, expected) => {
+])('parses %s as %j', (text, expected) => {
   expect(value(text)).toEqual(expected);
 });
 
@@ -55,7 +55,7 @@ const EDN = [
 
 describe('EDN', () => {
   const shapes = {
-    'one map a line': EDN.join('\n'),
+    'one map per line': EDN.join('\n'),
     'one vector': `[${EDN.join('\n ')}]`,
     'a vector on one line': `[${EDN.join(' ')}]\n`,
     'spread over lines': EDN.join('\n').replaceAll(', ', ',\n   '),
@@ -70,11 +70,11 @@ describe('EDN', () => {
       { index: 3, process: 'c1', type: 'invoke', f: 'read', value: null },
     ]);
     expect(history.nemesis).toMatchObject([{ f: 'start', process: 'nemesis' }]);
-    expect(notes).toEqual([expect.stringContaining('1 time goes back')]);
+    expect(notes).toEqual([expect.stringContaining('1 timestamp decreased')]);
   });
 
-  test('a torn end is noted, a wrong form is named with its line', () => {
-    expect(parseHistory(`${EDN[0]}\n{:process 0, :ty`).notes[0]).toContain('line 2 is torn');
+  test('notes a truncated tail and reports a malformed form with its line', () => {
+    expect(parseHistory(`${EDN[0]}\n{:process 0, :ty`).notes[0]).toContain('line 2 is truncated');
     expect(() => parseHistory(`${EDN[0]}\n\n]}\n`, 'h.edn')).toThrow(/h\.edn, line 3: "}" closes/);
     expect(() => parseHistory(`${EDN[0]}\n[1]\n`, 'h.edn')).toThrow(/h\.edn, line 2/);
     expect(() => parseHistory(`${EDN[0]}\n{:process 0 :type :odd}`, 'h.edn')).toThrow(
@@ -83,7 +83,7 @@ describe('EDN', () => {
   });
 });
 
-test('elle-cli: one array, words with or without colons', () => {
+test('reads the elle-cli format as one array, with or without keyword colons', () => {
   const text = JSON.stringify([
     { index: 0, type: ':invoke', process: 0, ':f': ':txn', value: [[':append', 1, 2]] },
     { index: 1, type: 'info', process: 0, f: 'txn', value: [['append', 1, 2]], error: ['x', 1] },
@@ -92,14 +92,14 @@ test('elle-cli: one array, words with or without colons', () => {
     { type: 'invoke', f: 'txn', value: [['append', 1, 2]] },
     { type: 'info', error: '["x",1]' },
   ]);
-  expect(() => parseHistory('[{"a":1},')).toThrow('say which with --map process=COLUMN');
+  expect(() => parseHistory('[{"a":1},')).toThrow('specify it with --map process=COLUMN');
   const deep = `[{"process":0,"type":"ok","value":${'['.repeat(20_000)}${']'.repeat(20_000)}}]`;
   expect(() => parseHistory(deep)).toThrow('line 1: it is nested too deeply');
   expect(() => parseHistory(deep.slice(1, -1))).toThrow('nested too deeply');
   expect(() => parseHistory('[{"process":0,"type":"invoke","f":"read"},\n3]')).toThrow('line 2');
 });
 
-test('a log of Jepsen: an error in the place of a value, chatter is passed over', () => {
+test('reads a Jepsen log, with errors in the value position and unrelated lines', () => {
   const log = [
     'INFO  jepsen.core - Worker 3 starting',
     'INFO  jepsen.util - 3\t:invoke\t:read\tnil',
@@ -119,13 +119,13 @@ test('a log of Jepsen: an error in the place of a value, chatter is passed over'
 });
 
 const dir = testFolder();
-test('gzip of any of them, from a file', async () => {
+test('reads every format from a gzipped file', async () => {
   const path = join(dir, 'h.edn.gz');
   await writeFile(path, gzipSync(EDN.join('\n')));
   expect((await readHistory(path)).history.events).toHaveLength(3);
 });
 
-test('garbage gives a history or a UserError, never another error', () => {
+test('returns a history or throws a UserError for arbitrary input', () => {
   const piece = fc.oneof(
     fc.constantFrom(
       ...EDN,
@@ -159,7 +159,7 @@ test('garbage gives a history or a UserError, never another error', () => {
   );
 });
 
-describe('a table', () => {
+describe('tables', () => {
   const events = `client,event,op,key,val,ts
 1,invoke,write,a,3,10
 2,call,read,a,,12
@@ -169,10 +169,10 @@ describe('a table', () => {
 2,timeout,cas,a,"[3,4]",30
 `;
 
-  test('of events, its columns by the names of the first row, which is said', () => {
+  test('reads one event per row, and notes the columns inferred from the header', () => {
     const { history, notes } = parseHistory(events, 'h.csv');
     expect(notes).toEqual([
-      'h.csv: columns: process=client,type=event,f=op,key=key,value=val,time=ts (by the first row; --map says otherwise)',
+      'h.csv: columns: process=client,type=event,f=op,key=key,value=val,time=ts (from the first row; override with --map)',
     ]);
     expect(history.events).toMatchObject([
       { index: 0, process: 1, type: 'invoke', f: 'write', key: 'a', value: 3, time: 10 },
@@ -184,7 +184,7 @@ describe('a table', () => {
     ]);
   });
 
-  test('of operations: both ends in the order of their times, at one time the beginnings first', () => {
+  test('reads one operation per row, ordering events by time with invocations first', () => {
     const rows = `who;did;what;began;ended;note
 a;write;1;0;5;"with ""quotes"" and
 a line break"
@@ -207,23 +207,23 @@ c;write;2;6;;
   test.each([
     ['client,op,event\n1,read,sometimes\n', 'line 2: the type is "sometimes"; expected invoke'],
     ['client,worker,op,event\n', 'the columns client and worker could both be "process"'],
-    ['client,op\n1,read\n', 'no column says what each row is'],
+    ['client,op\n1,read\n', 'no column gives the event type'],
     ['client,op,event,time\n1,read,invoke,noon\n', 'the time is "noon"; expected a number'],
     ['client,op,start,end\n1,read,5,4\n', 'it ends before it starts'],
-    ['client,op,event\n1,read,ok\n', 'line 2: an "ok" for process 1, which has no operation open'],
-  ])('%j is refused', (text, message) => {
+    ['client,op,event\n1,read,ok\n', 'line 2: an "ok" for process 1, which has no open operation'],
+  ])('rejects %j', (text, message) => {
     expect(() => parseHistory(text, 'h.csv', { map: {} })).toThrow(message);
   });
 
-  test('a map names fields and columns that there are', () => {
+  test('requires --map to name existing fields and columns', () => {
     expect(() => columnMap('process')).toThrow('expected FIELD=COLUMN');
-    expect(() => columnMap('colour=red')).toThrow('there is no field "colour"');
+    expect(() => columnMap('colour=red')).toThrow('unknown field "colour"');
     const map = columnMap('process=who');
     expect(() => parseHistory(events, 'h.csv', { map })).toThrow('there is no column "who"');
   });
 });
 
-test('a log of Porcupine: maps with a key of their own, no times, no numbers', () => {
+test('reads a Porcupine log with its own keys and no times or indices', () => {
   const log = [
     '{:process 0, :type :invoke, :f :append, :key "0", :value "x 0 0 y"}',
     '{:process 1, :type :invoke, :f :get, :key "0", :value nil}',
@@ -239,7 +239,7 @@ test('a log of Porcupine: maps with a key of their own, no times, no numbers', (
   ]);
 });
 
-test('a table whose names stand again, where two files were put together', () => {
+test('skips a repeated header in concatenated tables', () => {
   const half = (value: number): string =>
     `client,op,value,start,end\n0,write,${value},${10 * value},${10 * value + 5}\n`;
   const { events } = parseHistory(half(1) + half(2), 'h.csv').history;

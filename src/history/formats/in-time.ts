@@ -1,16 +1,16 @@
 /**
- * Operations with the times at which they began and ended, as events in order.
+ * Converts operations with start and end times to an ordered sequence of events.
  *
- * What happened in one tick of the clock has no order: there beginnings come first, so that the operations overlap
- * and nothing is claimed. A client has one operation open at a time; one that begins another before, or that the
- * clock is too coarse to tell apart, counts as several.
+ * Events within one clock tick have no known order, so invocations are placed first. This makes the operations overlap,
+ * which asserts nothing. A client has one open operation at a time, so a process whose operations overlap, or cannot be
+ * ordered by the clock, is split into several clients.
  */
 import { plural } from '../../base/figures.ts';
 import { type Moment, compareMoments } from './moments.ts';
 
 type Json = Record<string, unknown>;
 
-/** Where something stands. */
+/** The source text and line number of a record. */
 export interface Place {
   readonly text: string;
   readonly line: number;
@@ -25,34 +25,34 @@ export interface Row extends Place {
 
 export interface Operation extends Place {
   begins: Moment;
-  /** Undefined: nobody knows what became of it. */
+  /** The end time, or undefined for an indeterminate operation. */
   ends: Moment | undefined;
   readonly run: unknown;
   readonly invoke: Json;
   readonly end: Json | undefined;
 }
 
-/** Operations in the order of their lines. */
+/** The times of operations, in file order. */
 export interface Spans {
-  /** Times since any moment, in any unit. */
+  /** The start times, in any unit and from any origin. */
   readonly begins: Float64Array;
-  /** NaN: nobody knows what became of it. */
+  /** The end times, with NaN for an indeterminate operation. */
   readonly ends: Float64Array;
-  /** Whose they are, numbered from 0. */
+  /** The zero-based process ID of each operation. */
   readonly process: Int32Array;
-  /** As which client of its process each operation counts; −1, or no lanes at all: that is to be found. */
+  /** The lane (virtual client within its process) of each operation, if already assigned. Unassigned lanes are −1. */
   readonly lanes?: Int32Array;
 }
 
 export interface Ordered {
-  /** Twice the number of an operation for its beginning, and one more for its end. */
+  /** The events in order, encoded as twice the operation index plus 1 for a completion. */
   readonly events: Int32Array;
-  /** Per operation: as which client of its process it counts, from 0. */
+  /** The zero-based lane of each operation within its process. */
   readonly lanes: Int32Array;
   readonly notes: readonly string[];
 }
 
-/** Places of events within one tick. */
+/** The sort order of events within one clock tick. */
 const [BEGIN, LAST_END, NEXT_BEGIN, END] = [0, 1, 2, 3];
 
 export function inTime(spans: Spans): Ordered {
@@ -81,19 +81,19 @@ export function inTime(spans: Spans): Ordered {
   return { events: known, lanes, notes };
 }
 
-/** As which client of its process each operation counts, and the places of its events within their ticks. */
+/** Assigns each operation to a lane of its process, and orders its events within their ticks. */
 function placed(
   { begins, ends, process, lanes: known }: Spans,
   sorted: Int32Array,
 ): Omit<Ordered, 'events'> & { places: Uint8Array } {
   const places = new Uint8Array(2 * sorted.length);
   const lanes = new Int32Array(sorted.length);
-  /** By process: the last operation of each of its clients. */
+  /** The last operation in each lane of each process. */
   const last: (number | undefined)[][] = [];
-  /** By process: so many of its clients, from the first, never end what they do. */
+  /** For each process, the number of leading lanes that are blocked forever by an indeterminate operation. */
   const lostOf: number[] = [];
   let [overlapping, coarse] = [0, 0];
-  /** The tick in which somebody ended one and began the next. */
+  /** The last tick in which a process completed one operation and invoked the next. */
   let handover = Number.NaN;
   for (let at = 0; at < sorted.length; at++) {
     const i = sorted[at] as number;
@@ -124,7 +124,7 @@ function placed(
   return { places, lanes, notes: notesOn(overlapping, coarse) };
 }
 
-/** Which client of a process has nothing open by then, from that one on; −1: none. */
+/** Returns the first lane at or after `from` that is idle at time `begin`, or −1. */
 function freeIn(
   own: readonly (number | undefined)[],
   ends: Float64Array,
@@ -138,10 +138,10 @@ function freeIn(
   return -1;
 }
 
-/** So many places an entry may have to move, on average, before a sort of another kind is faster. */
+/** The average number of moves per entry beyond which insertion sort gives way to a general sort. */
 const MOVES = 64;
 
-/** Sorts what is almost in order, as tables are. */
+/** Sorts an array that is expected to be nearly sorted, as tables usually are. */
 function sortNearly(all: Int32Array, isBefore: (a: number, b: number) => boolean): void {
   let moves = 0;
   for (let i = 1; i < all.length; i++) {
@@ -160,18 +160,18 @@ function notesOn(overlapping: number, coarse: number): string[] {
   const notes: string[] = [];
   if (overlapping > 0)
     notes.push(
-      `${plural(overlapping, 'operation')} began while another of the same process was open: taken as those of other clients`,
+      `${plural(overlapping, 'operation')} began while another in the same process was open: assigned to separate clients`,
     );
   if (coarse > 0)
     notes.push(
-      `${plural(coarse, 'operation')} began in the tick of the clock in which others ended: taken as concurrent; finer times would order them`,
+      `${plural(coarse, 'operation')} began in the clock tick in which others ended: treated as concurrent; finer timestamps would order them`,
     );
   return notes;
 }
 
 /**
- * Events whose lines are in no order, as operations; undefined: their times are none either, since somebody's
- * invocation would come after its end.
+ * Pairs events whose lines are not in time order into operations. Returns undefined if a process's times are
+ * inconsistent, so that an invocation would follow its completion.
  */
 export function pairedByTime(rows: readonly Row[]): Operation[] | undefined {
   const open = new Map<unknown, Row>();

@@ -1,6 +1,6 @@
 /**
- * Events in one JSON object around them: a list of them beside other fields, a list for each client, the columns of a
- * data frame, and the history that Porcupine draws.
+ * Extracts events from a JSON object that wraps them: a list next to other fields, one list per client, the columns of
+ * a data frame, or Porcupine's visualization data.
  */
 import { fieldsIn } from './fields.ts';
 import { LABELS, isObject } from './unfolded.ts';
@@ -8,16 +8,16 @@ import { isOperation } from './words.ts';
 
 type Json = Record<string, unknown>;
 
-/** Lists that are called so hold what each client did: `client-0`, `c0`, `0`. */
+/** Matches the names of per-client lists, such as `client-0`, `c0` or `0`. */
 const CLIENTS = /client|process|worker|thread|session|^[cnptw]?\d+$/i;
-/** Lists in which tracers put what belongs to one call. */
+/** The lists in which tracers group the spans of one call. */
 const TRACES = ['spans', 'scopeSpans'];
-/** And lists that are called so, as `reads`, all of one kind. */
+/** Returns whether a list is named after one kind of operation, such as `reads`. */
 const isKind = (name: string): boolean => isOperation(name.toLowerCase().replace(/s$/, ''));
 
 /**
- * The events in an object; undefined: it is an event itself. `isEvent`: it says what an event has to. `around`: the name
- * of the list in which it stands.
+ * Returns the events inside an object, or undefined if it is not a wrapper. `isEvent` recognizes an event, and
+ * `parentName` is the name of the list that contains the object.
  */
 export function eventsIn(
   json: Json,
@@ -44,7 +44,7 @@ export function eventsIn(
     );
   const [only, ...others] = list;
   if (lists.length === 1 && others.length === 0) return eventsIn(only as Json, isEvent, name);
-  // Other lists may be those of several runs.
+  // Any other lists may be separate runs.
   const isTrace = TRACES.some((part) => list.every((item) => part in item));
   if (!isTrace && !lists.every(([each]) => CLIENTS.test(each) || isKind(each))) return undefined;
   const groups = lists.map(([client, each]) =>
@@ -53,7 +53,7 @@ export function eventsIn(
   return groups.every((group) => group.every(isWhole)) ? groups.flat() : undefined;
 }
 
-/** Those in the one object that holds some: `{"history":{"events":[…]}}`. */
+/** Returns the events in the only nested object that has any, as in `{"history":{"events":[…]}}`. */
 function enclosed(json: Json, isEvent: (json: Json) => boolean): readonly Json[] | undefined {
   const [only, ...others] = Object.entries(json).filter(
     ([, x]) => isObject(x) && holdsEvents(x, isEvent),
@@ -62,7 +62,7 @@ function enclosed(json: Json, isEvent: (json: Json) => boolean): readonly Json[]
   return eventsIn(only[1] as Json, isEvent, only[0]);
 }
 
-/** Are there events in its lists, or in lists within these? */
+/** Returns whether the object's lists, or lists nested in them, contain events. */
 export function holdsEvents(json: Json, isEvent: (json: Json) => boolean, depth = 2): boolean {
   if (depth === 0) return false;
   return Object.values(json).some(
@@ -74,12 +74,12 @@ function isList(x: unknown): x is Json[] {
   return Array.isArray(x) && x.length > 0 && x.every(isObject);
 }
 
-/** Does it say when it began, and more? */
+/** Returns whether the object has enough known fields to be a whole operation. */
 function isWhole(json: Json): boolean {
   return fieldsIn(Object.keys(json)) > 2;
 }
 
-/** Operations that name no client, in a list that belongs to one: by its id, else by the name of the list. */
+/** Assigns a client to operations that lack one, using the list's ID or else its name. */
 function ofWhom(list: readonly Json[], id: unknown, name: string): readonly Json[] {
   const given = id ?? (CLIENTS.test(name) ? name : undefined);
   return list.map((event) =>
@@ -89,13 +89,13 @@ function ofWhom(list: readonly Json[], id: unknown, name: string): readonly Json
   );
 }
 
-/** With its times, and without a client. */
+/** Returns whether the object is a whole operation without a client. */
 function isAlone(event: Json): boolean {
   const names = Object.keys(event);
   return fieldsIn(names) > 2 && fieldsIn([...names, 'process']) > fieldsIn(names);
 }
 
-/** Of each partition that Porcupine draws the operations; each was judged by itself. */
+/** Extracts the operations from Porcupine's visualization data, in which each partition was checked independently. */
 function drawn({ Partitions: partitions }: Json): readonly Json[] | undefined {
   if (!Array.isArray(partitions)) return undefined;
   const histories = (partitions as readonly Json[]).map((partition) => partition['History']);
@@ -112,13 +112,16 @@ function drawn({ Partitions: partitions }: Json): readonly Json[] | undefined {
   );
 }
 
-/** Porcupine's events: what was given, then what came back, of the operation with that number. */
+/** Converts a Porcupine event, which is the input or the output of the operation with that ID. */
 function ofPorcupine({ Kind, Value, Id }: Json): readonly Json[] | undefined {
   if (typeof Kind !== 'boolean' || Id === undefined) return undefined;
   return [{ process: Id, type: Kind ? 'ok' : 'invoke', [Kind ? 'output' : 'input']: Value }];
 }
 
-/** A log of containers and services has each line as a text. Beside an event such a text is a remark. */
+/**
+ * Unwraps an event that a container or service log stores as a string. In an object that is itself an event, such a
+ * string is only a comment.
+ */
 function wrapped(json: Json, isEvent: (json: Json) => boolean): readonly Json[] | undefined {
   for (const name of ['log', 'message', 'msg', 'MESSAGE', 'textPayload']) {
     const text = json[name];
@@ -133,7 +136,7 @@ function wrapped(json: Json, isEvent: (json: Json) => boolean): readonly Json[] 
   return undefined;
 }
 
-/** A data frame, as pandas writes it: by column, by row, or names and rows apart. */
+/** Converts a pandas data frame in the columns, index or split orientation to rows. */
 function rowsOf(json: Json): readonly Json[] | undefined {
   const { columns, data } = json;
   if (Array.isArray(columns) && Array.isArray(data) && data.every(Array.isArray))

@@ -1,6 +1,6 @@
 /**
- * An event as a JSON object, in one line or out of a list: its fields as those of every event. Words may carry the colon
- * of the keywords that they once were.
+ * Converts a JSON object to an event record. Strings may keep the leading colon of the EDN keywords that they were
+ * converted from.
  */
 import { parseJson } from '../exact-numbers.ts';
 import { pairsByName } from './edn.ts';
@@ -8,7 +8,7 @@ import { isObject, unfolded, untyped } from './unfolded.ts';
 
 type Json = Record<string, unknown>;
 
-/** An event as its fields; undefined: it is nested too deeply. */
+/** Converts an object to an event record, or returns undefined if it is nested too deeply. */
 export function jsonRecord(event: Json): Json | undefined {
   if (isDeep(event)) return undefined;
   const { error = null, ...rest } = event;
@@ -18,12 +18,15 @@ export function jsonRecord(event: Json): Json | undefined {
     if (micros !== undefined) record[name] = micros;
   }
   if (error !== null) record['error'] = typeof error === 'string' ? error : JSON.stringify(error);
-  // What a fault did is told by name, not in pairs.
+  // A nemesis value keeps its objects rather than having them converted to pairs.
   if (record['process'] === 'nemesis') record['value'] = rest['value'];
   return record;
 }
 
-/** Micro-operations with names, as `{"f":"append","k":"x","v":1}`; undefined: the value is none of these. */
+/**
+ * Converts micro-operations with named fields, such as `{"f":"append","k":"x","v":1}`. Returns undefined for any other
+ * value.
+ */
 function microsOf(value: unknown): unknown[] | undefined {
   if (!Array.isArray(value) || value.length === 0 || !value.every(isObject)) return undefined;
   const micros = value.map(({ f, op = f, type = op, k, key = k, v = null, value: own = v }) => [
@@ -34,7 +37,7 @@ function microsOf(value: unknown): unknown[] | undefined {
   return micros.every(([f, key]) => f !== undefined && key !== undefined) ? micros : undefined;
 }
 
-/** Nesting deeper than this is no value of a history. */
+/** The maximum nesting depth of a history value. */
 const DEPTH_MAX = 100;
 
 function isDeep(x: unknown, depth = 0): boolean {
@@ -42,7 +45,7 @@ function isDeep(x: unknown, depth = 0): boolean {
   return depth > DEPTH_MAX || Object.values(x).some((item) => isDeep(item, depth + 1));
 }
 
-/** The same without the colons of keywords; names of fields too. Maps inside become lists of pairs. */
+/** Strips keyword colons from strings and field names, and converts nested objects to lists of pairs. */
 function plain(told: unknown, inside = false): unknown {
   const x = untyped(told);
   if (typeof x === 'string') return x.startsWith(':') ? x.slice(1) : x;
@@ -53,7 +56,7 @@ function plain(told: unknown, inside = false): unknown {
   return inside ? pairsByName(pairs) : Object.fromEntries(pairs);
 }
 
-/** One JSON object, as its fields; undefined: it is none. */
+/** Parses one JSON object, or returns undefined if the text is not one. */
 export function parseRecord(text: string): Json | undefined {
   try {
     const json = parseJson(text);

@@ -1,6 +1,6 @@
 /**
- * Events as JSON objects, wherever they stand: in one array, as elle-cli reads (`[{"index":0,"type":"invoke",…}]`),
- * on one line or on many, one after the other, in a field of one object around them, or in the middle of other text.
+ * Finds JSON event objects in a text. They may be in one array as for elle-cli (`[{"index":0,"type":"invoke",…}]`),
+ * concatenated on one or many lines, inside a wrapper object, or embedded in other text.
  */
 import { plural } from '../../base/figures.ts';
 import { parseJson } from '../exact-numbers.ts';
@@ -19,19 +19,19 @@ const OTHERS: Readonly<Record<string, readonly [number, number]>> = {
   '(': [0x28, 0x29],
   '[': [0x5b, 0x5d],
 };
-/** What may stand around objects. */
+/** The characters that may appear between objects. */
 const AROUND = /[\s,[\]]/;
 const COMMENT = /(?:\/\/|#).*/y;
-/** How an object begins that stands in other text; its first name may come in the next piece. */
+/** Matches the start of an object in other text. Its first field name may be in the next chunk. */
 const IN_TEXT = /\{\s*(?:$|["'])/y;
 
-/** Brackets at the end of other text that may begin an object. */
+/** The number of unclosed brackets at the end of other text to retry as the start of an object. */
 const TRIES = 20;
 
-/** Reads pieces of whole lines. */
+/** Parses chunks that consist of whole lines. */
 export class JsonObjects {
   readonly #fields: NamedFields;
-  /** What was not taken yet, and how far it was looked at. */
+  /** The unconsumed text, and the offset up to which it has been scanned. */
   #text = '';
   #at = 0;
   #depth = 0;
@@ -39,12 +39,12 @@ export class JsonObjects {
   #line: number;
   #beginLine = 1;
   #brackets: readonly [number, number] | undefined;
-  /** Lines of what may have been an event. */
+  /** The line numbers of skipped objects that may have been events. */
   readonly #left: number[] = [];
-  /** Other text stands around them, and objects that are no events. */
+  /** Whether the objects are embedded in other text, which may also contain unrelated objects. */
   readonly #amongText: boolean;
 
-  /** `line`: on which the first piece begins. */
+  /** `line` is the number of the line on which the first chunk starts. */
   constructor(fields: NamedFields, { amongText = false, line = 1 } = {}) {
     this.#line = line;
     this.#fields = fields;
@@ -52,7 +52,7 @@ export class JsonObjects {
     if (amongText) this.#brackets = [OPEN, CLOSE];
   }
 
-  /** An object has begun and not ended. */
+  /** Whether an object has been opened but not closed. */
   get isOpen(): boolean {
     return this.#depth > 0;
   }
@@ -83,7 +83,7 @@ export class JsonObjects {
     const [first] = this.#left;
     if (first !== undefined)
       this.#fields.sink.note(
-        `${plural(this.#left.length, 'object')} without a whole event, the first on line ${first}: left out`,
+        `skipped ${plural(this.#left.length, 'object')} without a complete event, the first on line ${first}`,
       );
     for (let tries = 0; this.#amongText && this.isOpen && tries < TRIES; tries++) {
       this.#pass();
@@ -94,7 +94,7 @@ export class JsonObjects {
     this.#fields.finish();
   }
 
-  /** What has begun was cut off: nothing of it is taken. */
+  /** Discards the open object as truncated. */
   giveUp(): void {
     this.#left.push(this.#beginLine);
     this.#text = '';
@@ -108,7 +108,7 @@ export class JsonObjects {
     return text.charCodeAt(this.#at) === OPEN || isNamed(text, this.#at);
   }
 
-  /** What began here was no object: what stands behind its bracket may hold some. */
+  /** Backtracks after a bracket that did not start an object, because the text after it may contain some. */
   #pass(): void {
     this.#at = this.#begin;
     this.#line = this.#beginLine;
@@ -125,20 +125,20 @@ export class JsonObjects {
       this.#at += comment.length - 1;
       return;
     }
-    // The name of a type.
+    // Skip a type name before the bracket.
     const [name = ''] = /^&?\w[\w.$]*\s*(?=[{([])/.exec(text.slice(this.#at, this.#at + 100)) ?? [];
     if (name !== '') {
       this.#at += name.trimEnd().length - 1;
       return;
     }
     this.#fields.sink.refuse(
-      'this is no JSON object; every event is one.',
+      'expected a JSON object for each event.',
       text.slice(this.#at, this.#at + 100),
       this.#line,
     );
   }
 
-  /** False: in the middle of other text this is no object. */
+  /** Handles a bracketed span. Returns false if it is embedded in other text and is not an object. */
   #object(text: string, line: number): boolean {
     let json: Json;
     try {
@@ -146,12 +146,12 @@ export class JsonObjects {
       json = (printed ? parsePrinted(text) : parseJson(text)) as Json;
     } catch (error) {
       if (this.#amongText) return false;
-      const why = `this is no JSON: ${(error as Error).message}.`;
+      const why = `invalid JSON: ${(error as Error).message}.`;
       return this.#fields.sink.refuse(why, text, line);
     }
     if (isVerdict(json))
       this.#fields.sink.refuse(
-        'this is what a checker found, and not the history that it judged: give that one, as history.edn or history.jsonl beside it.',
+        'this is the output of a checker, not a history: pass the history.edn or history.jsonl from the same run instead.',
         text,
         line,
       );
@@ -159,7 +159,7 @@ export class JsonObjects {
     const inside = eventsIn(json, isEvent);
     if (inside === undefined) {
       if (holdsEvents(json, isEvent) && !isEvent(json)) {
-        // Behind events in a log this is what somebody says of them.
+        // After the events in a log, this is probably a summary of them.
         if (!this.#amongText || this.#fields.count === 0) this.#fields.refuseRuns(text, line);
         this.#left.push(line);
         return true;
@@ -182,17 +182,20 @@ export class JsonObjects {
   }
 }
 
-/** Jepsen's `results`, what Elle prints, and our own `--json`. Others put the answer beside an exercise. */
+/**
+ * Recognizes Jepsen's `results`, Elle's output and the output of `--json`. A `valid` field alone is not enough, because
+ * some files store the expected verdict next to the history.
+ */
 function isVerdict(json: Json): boolean {
   return 'valid?' in json || ('valid' in json && ('anomalies' in json || 'results' in json));
 }
 
-/** Does the name of a type stand before this bracket? */
+/** Returns whether a type name precedes the bracket. */
 function isNamed(text: string, at: number): boolean {
   return /\w/.test(text[at - 1] ?? '');
 }
 
-/** Behind a string: its last quote, or the end of the text. */
+/** Returns the offset of a string's closing quote, or the end of the text. */
 function stringEnd(text: string, from: number, quote: number): number {
   for (let at = from + 1; at < text.length; at++) {
     const c = text.charCodeAt(at);

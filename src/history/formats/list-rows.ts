@@ -1,11 +1,14 @@
-/** Events as lists, in JSON or as Python prints tuples: `[(0, 'invoke', 'write', 1), …]`, or one a line. */
+/**
+ * Reads events written as JSON arrays or Python tuples, such as `[(0, 'invoke', 'write', 1), …]`, in one list or one
+ * per line.
+ */
 import { type ColumnMap, type Columns, columnsIn, numbered } from './fields.ts';
 import { parsePrinted } from './printed.ts';
 import type { RecordSink } from './record-sink.ts';
 import { Rows } from './rows.ts';
 import { typeOf } from './words.ts';
 
-/** Does a text begin with a list of plain values, one of which says what kind of event it is? */
+/** Returns whether the text starts with a flat list that contains an event type. */
 export function isListRows(begin: string): boolean {
   const [, row = ''] = /^\[?\s*[[(]([^[\](){}:]*)/.exec(begin) ?? [];
   return row.split(',').some((cell) => /^\s*(['"])\w+\1\s*$/.test(cell) && isType(cell));
@@ -15,7 +18,7 @@ function isType(cell: string): boolean {
   return typeOf(cell.replaceAll(/['"]/g, '')) !== undefined;
 }
 
-/** Reads a whole text. */
+/** Parses a whole text. */
 export function readLists(text: string, sink: RecordSink, map: ColumnMap = {}): void {
   const rows = new Rows(sink, map);
   const all = listsIn(text, sink);
@@ -25,7 +28,7 @@ export function readLists(text: string, sink: RecordSink, map: ColumnMap = {}): 
     const columns = Array.isArray(list) ? columnsOf(list, map) : undefined;
     if (columns === undefined)
       return sink.refuse(
-        'this list is no event, as [0, "invoke", "write", 1] is one. Say which item is what: --map process=1,type=2,f=3,value=4.',
+        'expected an event such as [0, "invoke", "write", 1]. For another layout, use --map process=1,type=2,f=3,value=4.',
         JSON.stringify(list),
         i + 1,
       );
@@ -42,7 +45,7 @@ function listsIn(text: string, sink: RecordSink): unknown[] {
   }
 }
 
-/** Who, what kind of event, which operation, and what with; perhaps its key before that. */
+/** Returns the layout from `--map`, or else the default of process, type, operation, optional key and value. */
 function columnsOf(list: readonly unknown[], map: ColumnMap): Columns | undefined {
   const told = columnsIn(map).map(([f, at]) => [f, numbered(at, list.length)]);
   if (told.length > 0) return Object.fromEntries(told) as Columns;

@@ -1,7 +1,7 @@
 /**
- * Events in the middle of other lines. The log of a Jepsen run, as Porcupine's etcd histories are kept
- * (`INFO jepsen.util - 3 :invoke :read nil`), and Jepsen's `history.txt`, which has the same without what stands
- * before; JSON behind dates, marks of quotations and names of containers; and `client=3 op=read value=5`.
+ * Extracts events from log lines. It supports Jepsen's log, which Porcupine's etcd histories use (`INFO jepsen.util - 3
+ * :invoke :read nil`), and `history.txt`, which has no prefix. It also supports JSON after a date, quote marker or
+ * container name, and pairs such as `client=3 op=read value=5`.
  */
 import type { Edn } from './edn.ts';
 import { EdnError, EdnReader, ednValue } from './edn.ts';
@@ -13,14 +13,14 @@ import type { RecordSink } from './record-sink.ts';
 import { isOperation } from './words.ts';
 import { saysTimedOut } from '../timed-out.ts';
 
-/** Whatever stands before the process: a date, a thread, a number of the line. */
+/** Matches a Jepsen log line with any prefix before the process, such as a date, thread or line number. */
 const LINE =
   /^(?:.*?\s)?(?!:?type\s):?([\w.-]+)\s+:(invoke|ok|fail|info)\s+:([\w./*+!?<>=-]+)(?:\s+(.*))?$/;
 
-/** The same as people type it, without colons; a key may stand before the value. */
+/** Matches the same fields as typed by hand, without colons and with an optional key before the value. */
 const TYPED = /^(\d+) (invoke|ok|fail|info) (\w+)(?: (?:(\w+) (?=[\w"[]))?(.*))?$/;
 
-/** Is this line of a log one of its events? */
+/** Returns whether a log line is an event. */
 export function isLogLine(line: string): boolean {
   return LINE.test(withColons(line.trimEnd()));
 }
@@ -28,28 +28,28 @@ export function isLogLine(line: string): boolean {
 function withColons(line: string): string {
   const [, process, type, f = '', key, value = 'nil'] = TYPED.exec(line) ?? [];
   if (process === undefined || !isOperation(f)) return line;
-  // Behind the value of what did not succeed stands its error.
+  // For an unsuccessful operation, the second word is the error rather than the value.
   const hasKey = key !== undefined && (type === 'invoke' || type === 'ok');
   return `${process} :${type} :${f} ${hasKey ? `[${key} ${value}]` : `${key ?? ''} ${value}`}`;
 }
 
-/** Does a text begin as logs do? Their first events may come late. */
+/** Returns whether the text starts like a log, whose first event may come much later. */
 export function isLog(begin: string): boolean {
   return begin.split('\n').some((line) => isLogLine(line) || BEGIN.test(line));
 }
 
-/** `2026-03-03 10:00:01,000{GMT} INFO …`, `INFO  jepsen.core - …`. */
+/** Matches a log prefix such as `2026-03-03 10:00:01,000{GMT} INFO …` or `INFO  jepsen.core - …`. */
 const BEGIN = /^(?:\d{4}-\d\d-\d\d[ T][\d:.,]+(?:\{\w+\})?\s+)?(?:INFO|WARN|ERROR|DEBUG)\s/;
 
-/** A field with its name. */
+/** Matches a `name=value` pair. */
 const PAIR = /(?:^|\s)([\w.]+)=(?:"((?:[^"\\]|\\.)*)"|(\S*))(?=\s|$)/g;
-/** An object may begin here. */
+/** Matches the possible start of an object. */
 const OBJECT = /\{\s*(?:$|["'])/;
 
-/** And goes on in the next line. */
+/** Matches a line ending that suggests that an object continues on the next line. */
 const GOES_ON = /[[{,]\s*$/;
 
-/** Takes the events out of lines. */
+/** Extracts events from log lines. */
 export class LogEvents {
   readonly #fields: NamedFields;
   readonly #objects: JsonObjects;
@@ -74,7 +74,7 @@ export class LogEvents {
       return this.#pass();
     }
     const isObject = OBJECT.test(text);
-    // A member of an object that is open may say anything in its text.
+    // A string inside an open object may contain anything, so it must not be parsed as pairs.
     const isMember = this.#objects.isOpen && /^\s*"/.test(text);
     if (!isObject && !isMember && text.includes('=') && this.#pairs(text)) return this.#pass();
     if (this.#objects.isOpen) return this.#hold(text);
@@ -82,7 +82,7 @@ export class LogEvents {
     if (this.#objects.isOpen && !GOES_ON.test(text)) this.#objects.giveUp();
   }
 
-  /** Behind an event that is no object: one that has begun before it was cut off. */
+  /** Handles a line that is an event but not an object. Any object that is still open was truncated. */
   #pass(): void {
     this.#events++;
     this.#release();
@@ -90,7 +90,7 @@ export class LogEvents {
     this.#objects.push('\n');
   }
 
-  /** Lines of an object that goes on: taken where it may end, and else in ever larger pieces. */
+  /** Buffers the lines of a multi-line object, and flushes them where it may end or else in chunks of doubling size. */
   #hold(text: string): void {
     this.#held += `${text}\n`;
     if (!/^[}\]]/.test(text) && this.#held.length < this.#room) return;
@@ -104,14 +104,14 @@ export class LogEvents {
     this.#objects.push(held);
   }
 
-  /** Refuses what holds no event, with that reason. */
+  /** Rejects the input with the message `why` if it contained no events. */
   finish(why: string): void {
     this.#release();
     this.#objects.finish();
     if (this.#events + this.#fields.count === 0) this.#fields.sink.refuse(why, this.#first, 1);
   }
 
-  /** Reads a line of names and values; false: it is no event. */
+  /** Parses a line of `name=value` pairs. Returns false if it is not an event. */
   #pairs(text: string): boolean {
     const pairs = [...text.matchAll(PAIR)].map(([, name = '', quoted, word = '']) => [
       name,
@@ -124,13 +124,13 @@ export class LogEvents {
   }
 }
 
-/** Without the marks of a quotation in a mail, and without the colours of a terminal. */
+/** Strips email quote markers and terminal color codes. */
 function unquoted(line: string): string {
-  // eslint-disable-next-line no-control-regex -- that is what colours begin with
+  // eslint-disable-next-line no-control-regex -- color codes start with an escape character
   return line.replace(/^\s*(?:>\s?)+/, '').replaceAll(/\u001B\[[\d;]*m/g, '');
 }
 
-/** The event in one line of Jepsen's; undefined: it is none. */
+/** Parses one line of a Jepsen log, or returns undefined if it is not an event. */
 export function logRecord(
   line: string,
   number: number,
@@ -140,7 +140,7 @@ export function logRecord(
   if (process === undefined || type === undefined) return undefined;
   const reader = new EdnReader(rest);
   const value = nextOf(reader, line, number, sink);
-  // What went wrong stands behind the value, at times in its place.
+  // The error follows the value, or sometimes replaces it.
   const instead = type !== 'invoke' && typeof value === 'string' && saysTimedOut(value);
   const error = instead ? value : rest.slice(reader.at).trim().replace(/^:/, '');
   return {
@@ -152,7 +152,7 @@ export function logRecord(
   };
 }
 
-/** The value of a line; nil where it stands on several. */
+/** Parses the value on a line, treating one that spans several lines as nil. */
 function nextOf(reader: EdnReader, line: string, number: number, sink: RecordSink): Edn {
   try {
     return reader.next() ?? null;

@@ -1,29 +1,29 @@
 /**
- * Times as tables and other programs write them, exact: numbers of any unit and of 64 bits, seconds with nine
- * digits behind the point, dates, times of day.
+ * Parses timestamps from tables and other programs without loss: numbers in any unit and of up to 64 bits, seconds with
+ * nine decimals, dates and times of day.
  */
 
-/** What stands before the point and behind it: a double could not hold both. */
+/** A timestamp, split into its integer and fractional parts because a double could not hold both. */
 export interface Moment {
   readonly whole: number | bigint;
   readonly rest: number;
 }
 
-/** Go has the name of the zone and the monotonic clock behind it. */
+/** Matches an ISO-like date. Go appends the zone name and a monotonic clock reading. */
 const DATE =
   /^(\d{4})[-/](\d\d)[-/](\d\d)[T ](\d\d:\d\d(?::\d\d)?)(?:[.,](\d{1,9})\d*)?\s*(Z|[+-]\d\d:?\d\d)?(?:\s+[A-Z]{3,4})?(?:\s+m=\S+)?$/;
-/** `14 Mar 2026 09:00:10`, `Sat Mar 14 09:00:10 2026`. */
+/** Matches a date with a month name, such as `14 Mar 2026 09:00:10` or `Sat Mar 14 09:00:10 2026`. */
 const NAMED =
   /^(?!.*\.\d{4}).*\b(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*\b.*\d:\d\d/i;
 const LOCAL =
   /^(\d{1,2})([./])(\d{1,2})\2(\d{4}),?\s+(\d{1,2})(:\d\d(?::\d\d(?:[.,]\d+)?)?)(?:\s*([ap]\.?m\.?))?$/i;
-/** Without hours there is a fraction, as spreadsheets show it. */
+/** Matches a time of day. Spreadsheets may omit the hours, in which case a fraction is required. */
 const TIME_OF_DAY = /^(?:(\d{1,2}):)?(\d\d):(\d\d)(?:[.,](\d{1,9})\d*)?(?:\s*([ap])\.?m\.?)?$/i;
 const NO_MOMENT: Moment = { whole: 0, rest: 0 };
 const LONG = /^\d{16,}$/;
 const DECIMAL = /^(\d{1,15})(\.\d+)$/;
 
-/** Undefined: it is no time. */
+/** Parses a timestamp, or returns undefined if the value is not one. */
 export function momentOf(value: unknown): Moment | undefined {
   if (typeof value === 'number') return split(value);
   if (Array.isArray(value)) return ofPair(value);
@@ -37,13 +37,16 @@ export function momentOf(value: unknown): Moment | undefined {
   return dated(text) ?? ofDay(text);
 }
 
-/** `process.hrtime()` of Node: seconds, and nanoseconds behind them. */
+/** Parses the `[seconds, nanoseconds]` pair of Node's `process.hrtime()`. */
 function ofPair([seconds, nanos, ...others]: readonly unknown[]): Moment | undefined {
   const isTime = Number.isInteger(seconds) && Number.isInteger(nanos) && others.length === 0;
   return isTime ? { whole: seconds as number, rest: (nanos as number) / 1e9 } : undefined;
 }
 
-/** To a billionth, so that a sum is equal to the same time as it is written. `whole`: what is added to it. */
+/**
+ * Splits a number and adds `whole` to it. The fraction is rounded to nine decimals, so that a sum equals the same time
+ * when written out.
+ */
 function split(number: number, whole = 0): Moment {
   const floor = Math.floor(number);
   const billionths = Math.round((number - floor) * 1e9);
@@ -51,7 +54,7 @@ function split(number: number, whole = 0): Moment {
   return { whole: whole + floor + carry, rest: carry === 1 ? 0 : billionths / 1e9 };
 }
 
-/** A date, in nanoseconds; without a zone that of Greenwich, since only differences count. */
+/** Parses a date to nanoseconds. UTC is assumed if there is no zone, because only differences matter. */
 function dated(text: string): Moment | undefined {
   const [, year, month, day, time, fraction = '', zone = 'Z'] = DATE.exec(yearFirst(text)) ?? [];
   const ms = NAMED.test(text)
@@ -61,7 +64,10 @@ function dated(text: string): Moment | undefined {
   return { whole: BigInt(ms) * 1_000_000n + BigInt(fraction.padEnd(9, '0')), rest: 0 };
 }
 
-/** `1.3.2026 9:05 PM` as `2026-03-01 21:05`. Of `3/1/2026` nobody knows which is the month: the second. */
+/**
+ * Rewrites `1.3.2026 9:05 PM` as `2026-03-01 21:05`. In an ambiguous date such as `3/1/2026`, the second number is the
+ * month.
+ */
 function yearFirst(text: string): string {
   const [, a = '', mark, b = '', year, hour = '', rest, half] = LOCAL.exec(text) ?? [];
   if (mark === undefined) return text;
@@ -71,18 +77,18 @@ function yearFirst(text: string): string {
   return `${year}-${two(month)}-${two(day)} ${two(hours)}${rest}`;
 }
 
-/** `half`: of the day, before or after noon. */
+/** Converts an hour to the 24-hour clock. `half` is the AM or PM marker, if any. */
 function hourOf(hour: number, half: string | undefined): number {
   return half === undefined ? hour : (hour % 12) + (/p/i.test(half) ? 12 : 0);
 }
 
-/** The day of a date with slashes, as it stands there. */
+/** Returns the date part of a timestamp with slashes, as written. */
 export function slashDay(value: unknown): string | undefined {
   const text = typeof value === 'string' ? value.trim() : '';
   return text.includes('/') && LOCAL.test(text) ? /^[^\s,]+/.exec(text)?.[0] : undefined;
 }
 
-/** Could day and month change places? */
+/** Returns whether the day and month could be swapped. */
 export function isUnclearDay(day: string): boolean {
   const [a, b] = day.split('/').map(Number) as [number, number];
   return a !== b && a <= 12 && b <= 12;
@@ -96,10 +102,10 @@ function ofDay(text: string): Moment | undefined {
   return { whole: whole * 1e9 + Number(fraction.padEnd(9, '0')), rest: 0 };
 }
 
-/** `1m2.5s`, `150 ms`, and as Java writes it, `PT1.5S`. */
+/** Matches a duration such as `1m2.5s`, `150 ms` or Java's `PT1.5S`. */
 const SPAN = /^(?:PT)?(?:(\d+)h)?\s*(?:(\d+)m(?!s))?\s*(?:(\d+(?:\.\d+)?)\s*([nuµμm]?s))?$/i;
 
-/** The nanoseconds that a duration with its units takes; undefined: it is none. */
+/** Parses a duration with units to nanoseconds, or returns undefined if the value is not one. */
 export function spanOf(value: unknown): number | undefined {
   const text = typeof value === 'string' ? value.trim() : '';
   const [, hours = 0, minutes = 0, rest = 0, unit = 's'] = SPAN.exec(text) ?? [];
@@ -108,7 +114,10 @@ export function spanOf(value: unknown): number | undefined {
   return (Number(hours) * 60 + Number(minutes)) * 60e9 + Number(rest) * scale;
 }
 
-/** The nanoseconds after which a clock that shows this begins anew: a day, or an hour; 0: it shows the date, too. */
+/**
+ * Returns the period in nanoseconds after which this kind of timestamp wraps around: a day, an hour, or 0 if it never
+ * does.
+ */
 export function roundOf(value: unknown): number {
   const text = typeof value === 'string' ? value.trim() : '';
   if (ofDay(text) === undefined) return 0;
@@ -119,13 +128,13 @@ export function compareMoments(a: Moment, b: Moment): number {
   return a.whole < b.whole ? -1 : a.whole > b.whole ? 1 : a.rest - b.rest;
 }
 
-/** So much later, counted as the moment is. */
+/** Adds an offset, in the timestamp's own unit. */
 export function later({ whole, rest }: Moment, by: number): Moment {
   if (typeof whole === 'bigint') return { whole: whole + BigInt(Math.round(by)), rest };
   return split(rest + by, whole);
 }
 
-/** How much later the second is, counted as they are. */
+/** Returns the time elapsed between two timestamps, in their own unit. */
 export function passed(from: Moment, to: Moment): number {
   const [a, b] = [from.whole, to.whole];
   const whole =
@@ -133,7 +142,7 @@ export function passed(from: Moment, to: Moment): number {
   return whole + to.rest;
 }
 
-/** As a number: times too long for one count from the first. */
+/** Converts a timestamp to a number. 64-bit timestamps become offsets from the first. */
 export function sinceFirst({ whole, rest }: Moment, first: Moment): number {
   return typeof whole === 'bigint' ? Number(whole - BigInt(first.whole)) : whole + rest;
 }
@@ -143,7 +152,10 @@ const UNITS: Readonly<Record<string, number>> = {
   ...{ s: 1e9, sec: 1e9, seconds: 1e9 },
 };
 
-/** Nanoseconds of one unit: by its name, by how many there are since 1970, and seconds where there are fractions. */
+/**
+ * Returns the length of one unit in nanoseconds. Without a named unit, it is inferred from the magnitude as an epoch
+ * time, and fractional times are taken as seconds.
+ */
 export function nanosecondsOf(unit: string | undefined, { whole, rest }: Moment): number {
   if (unit !== undefined) return UNITS[unit] ?? 1;
   const since1970 = Number(whole) / 1e9;

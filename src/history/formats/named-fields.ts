@@ -1,6 +1,6 @@
 /**
- * Events as objects of another program: `{"client":0,"op":"write",…}`. Which field is what `--map` says, or else
- * the names. Events with our names, which are Jepsen's, go through as they are.
+ * Maps event objects from other programs, such as `{"client":0,"op":"write",…}`, to standard fields using `--map` or
+ * else their names. Events that already use Jepsen's names pass through unchanged.
  */
 import { isMicros } from '../normalize/customs.ts';
 import {
@@ -21,20 +21,20 @@ import { typeOf } from './words.ts';
 type Json = Record<string, unknown>;
 
 export class NamedFields {
-  /** Where events go. */
+  /** The destination of the events. */
   readonly sink: RecordSink;
   readonly runs = new SeveralRuns();
   readonly #map: ColumnMap | undefined;
   readonly rows: Rows;
-  /** By the names in a record: there are only a few forms. */
+  /** The resolved columns, keyed by a record's field names. There are only a few distinct layouts. */
   readonly #columns = new Map<string, Columns>();
-  /** Fields of the map that no record had yet. */
+  /** The fields in `--map` that no record has had yet. */
   readonly #unmet: Set<string>;
-  /** Those of the first record. */
+  /** The field names of the first record. */
   #names: readonly string[] = [];
-  /** Which field is what, as it would be typed. */
+  /** The inferred field assignments, in `--map` syntax. */
   readonly #told = new Set<string>();
-  /** The first record tells: its names are ours. */
+  /** Whether the file uses the standard names, as determined by its first record. */
   #ours: boolean | undefined;
 
   constructor(sink: RecordSink, map: ColumnMap | undefined) {
@@ -44,13 +44,13 @@ export class NamedFields {
     this.rows = new Rows(sink, map);
   }
 
-  /** Takes an event of Jepsen's logs, where fields have places and no names. */
+  /** Consumes an event from a Jepsen log, whose fields are positional. */
   logged(record: Json, text: string, line: number): void {
     const f = this.rows.called.get(record['f']);
     this.sink.record(f === undefined ? record : { ...record, f }, text, line);
   }
 
-  /** Is it an event, and no other object? An end may leave out what was done. */
+  /** Returns whether the object is an event. A completion may omit the operation name. */
   isEvent(record: Json): boolean {
     const names = Object.keys(record);
     if (this.#map !== undefined)
@@ -62,7 +62,7 @@ export class NamedFields {
     return columns.f !== undefined || typeOf(values[columns.type ?? -1]) !== undefined;
   }
 
-  /** Events that were taken. */
+  /** The number of events consumed. */
   count = 0;
 
   record(record: Json, text: string, line: number): void {
@@ -85,7 +85,7 @@ export class NamedFields {
 
   refuseRuns(text: string, line: number): never {
     return this.sink.refuse(
-      'its lists may be several runs, or hold more than operations: save the operations of one run as a single list in a file of its own.',
+      'its lists may be separate runs or contain more than operations: save the operations of one run as a single list in its own file.',
       text,
       line,
     );
@@ -96,26 +96,28 @@ export class NamedFields {
     const name = this.#map?.[field];
     if (name !== undefined)
       this.sink.refuse(
-        `there is no field "${name}" for --map ${field}=${name}; there are ${this.#names.join(', ')}.`,
+        `there is no field "${name}" for --map ${field}=${name}; the fields are ${this.#names.join(', ')}.`,
         '',
         1,
       );
     if (this.#told.size > 0)
-      this.sink.note(`fields: ${[...this.#told].join(',')} (by their names; --map says otherwise)`);
+      this.sink.note(
+        `fields: ${[...this.#told].join(',')} (inferred from their names; override with --map)`,
+      );
     this.rows.finish();
   }
 
   #columnsOf(record: Json, text: string, line: number): Columns {
     const names = Object.keys(record);
     const map = this.#map ?? {};
-    // What one event lacks another may have.
+    // A field that this event lacks may be present in others.
     const there = columnsIn(map).filter(([, name]) => placeOf(name, names) !== -1);
     for (const [field] of there) this.#unmet.delete(field);
     const first = this.#columns.size === 0;
     if (first) this.#names = names;
     if (first && names.includes('valid?'))
       this.sink.refuse(
-        "this is what a check of Jepsen's found, and no history: give the history.edn of that test.",
+        "this is the output of a Jepsen checker, not a history: pass that test's history.edn instead.",
         text,
         line,
       );
@@ -130,7 +132,7 @@ export class NamedFields {
   }
 }
 
-/** An operation whose name stands beside a list of all that it was given, or a transaction without a name. */
+/** Recognizes an operation name with an argument list, or a transaction without a name. */
 function callAmong(
   { f = -1, value = -1 }: Columns,
   values: readonly unknown[],
@@ -142,7 +144,7 @@ function callAmong(
   return listed && typeof name === 'string' ? callOf(name, given) : undefined;
 }
 
-/** Are these our names, or is nothing else known about them? */
+/** Returns whether the record uses the standard field names, or has no other recognizable ones. */
 export function hasOurNames(record: Json): boolean {
   const { process, type, f, time } = record;
   const names = Object.keys(record);

@@ -1,4 +1,4 @@
-/** A cell that may hold thousands, and its line. */
+/** A cell whose separator may be a thousands separator, and its line. */
 interface Unclear {
   readonly cell: string;
   readonly at: number;
@@ -6,24 +6,27 @@ interface Unclear {
 }
 
 /**
- * Numbers as people and spreadsheets write them: with decimal commas, and with marks between thousands. Which of the
- * two a mark is may show only in other cells; until then it is taken for a decimal one.
+ * Parses localized numbers, with decimal commas and thousands separators. The role of a separator may only become clear
+ * from other cells, and until then it is treated as a decimal separator.
  */
 export class Numerals {
-  /** What a comma is where one cell alone does not tell; undefined: nobody knows. */
+  /** The decimal separator that the cell separator implies, if any. */
   readonly #comma: ',' | '.' | undefined;
-  /** Marks that were met: of fractions, between thousands. */
+  /** The characters that have been seen as decimal separators and as thousands separators. */
   readonly #met = new Set<string>();
   readonly #thousands = new Set<string>();
-  /** By their mark. */
+  /** The ambiguous cells, keyed by their separator. */
   readonly #unclear = new Map<string, Unclear>();
 
-  /** `separator`: what parts the cells. Semicolons do because commas are decimal marks. */
+  /** `separator` is the cell separator. A semicolon implies that commas are decimal separators. */
   constructor(separator: string) {
     this.#comma = separator === ';' ? ',' : separator === ',' ? '.' : undefined;
   }
 
-  /** The number as programs write it; what is none as it is. `at`: its line. Times are often printed with three digits. */
+  /**
+   * Rewrites a number in plain notation and returns anything else unchanged. `at` is its line. Times often have exactly
+   * three decimals.
+   */
   plain(cell: string, at: number, isTime: boolean): string {
     const text = cell.replaceAll(/(?<=\d)[ \u00A0\u202F'’](?=\d{3}(?!\d))/g, '');
     const [, thousands] = GROUPED.exec(text) ?? [];
@@ -40,7 +43,7 @@ export class Numerals {
     return text.replace(mark, '.');
   }
 
-  /** A cell that may hold thousands or a fraction, and why; undefined: all are clear. */
+  /** A cell that could be either a grouped integer or a fraction, with an explanation, if there is one. */
   get unclear(): { readonly why: string; readonly at: number } | undefined {
     for (const [mark, { cell, at, isTime }] of this.#unclear) {
       const other = mark === ',' ? '.' : ',';
@@ -48,20 +51,20 @@ export class Numerals {
       const point = mark === '.' && (isTime || this.#comma !== ',') && !this.#met.has(other);
       if (!alike && (this.#met.has(mark) || point)) continue;
       const since = alike
-        ? ', as others are'
+        ? ', as other cells do'
         : this.#met.has(other)
-          ? `, since others have a decimal ${other === ',' ? 'comma' : 'point'}`
-          : ', or one with a fraction';
-      const why = `"${cell}" may be a number of thousands${since}. Save the table without marks between thousands.`;
+          ? `, because other cells use a decimal ${other === ',' ? 'comma' : 'point'}`
+          : ' or a decimal separator';
+      const why = `"${cell}" may contain a thousands separator${since}. Save the table without thousands separators.`;
       return { why, at };
     }
     return undefined;
   }
 }
 
-/** `1.250.000`, `1,250.5`: of two marks the first stands between thousands. */
+/** Matches numbers such as `1.250.000` or `1,250.5`, in which the first separator must group thousands. */
 const GROUPED = /^[-+]?\d{1,3}([.,])\d{3}(?:(?:\1\d{3})+(?:[.,]\d+)?|(?!\1)[.,]\d+)$/;
 const FRACTION = /^[-+]?\d+([.,])\d+(?:e[-+]?\d+)?$/i;
 
-/** `1,250`, `1 250 000`: no fraction looks like this beside numbers with points. */
+/** Matches numbers such as `1,250` or `1 250 000`, which cannot be fractions in a table with decimal points. */
 export const THOUSANDS = /^[-+]?[1-9]\d{0,2}([, \u00A0\u202F'’])\d{3}(?:\1\d{3})*$/;

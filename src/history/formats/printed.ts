@@ -1,7 +1,8 @@
 /**
- * Objects as programs print them: Python `{'process': 0, 'value': None}`, JavaScript `{ process: 0, type: 'ok' }`,
- * Go `{ClientId:0 Input:{Op:put Key:x}}`, Rust `Operation { client: 0, op: Write(5), end: Some(20) }`, data classes of
- * Ruby `{:client=>1}`, Python, Kotlin and Java `Op(client=1, f='write')`, `Op[client=1, f=write]`.
+ * Parses objects as programs print them: Python `{'process': 0, 'value': None}`, JavaScript `{ process: 0, type: 'ok'
+ * }`, Go `{ClientId:0 Input:{Op:put Key:x}}`, Rust `Operation { client: 0, op: Write(5), end: Some(20) }`, Ruby
+ * `{:client=>1}`, and the data classes of Python, Kotlin and Java, such as `Op(client=1, f='write')` and `Op[client=1,
+ * f=write]`.
  */
 import { exactNumber } from '../exact-numbers.ts';
 
@@ -10,18 +11,18 @@ const WORDS: Readonly<Record<string, unknown>> = {
   ...{ True: true, False: false, true: true, false: false },
 };
 
-/** `{'a': …`, `{ a: …`, with or without the name of a type. */
+/** Matches `{'a': …` or `{ a: …`, with an optional type name. */
 const BEGIN = /^\[?\s*(?:&?\w[\w.]*\s*)?\{\s*(?:'|[A-Za-z_]\w*\s*[:=]\s*\S)/;
-/** `{:process=>0, …`, `{"process" => 0, …`. */
+/** Matches a Ruby hash such as `{:process=>0, …` or `{"process" => 0, …`. */
 const RUBY = /^\[?\s*\{\s*(?::\w+|"\w+")\s*=>/;
-/** Without quotes a text ends where the next name begins. */
+/** Matches an unquoted string, which ends where the next field name starts. */
 const BARE = /(?:(?!\s+[A-Za-z_]\w*:)[^,{}[\]()\n])*/y;
 const NAME = /\s*:?(?:'([^']*)'|"([^"]*)"|([\w.$-]+))\s*(?:=>|[:=])/y;
-/** A bracket with named fields behind it; nothing is passed. */
+/** Looks ahead for a bracket followed by a named field, without consuming it. */
 const FIELDS_FOLLOW = /(?=[([]\s*[A-Za-z_]\w*=)/y;
 const CLOSED: Readonly<Record<string, string>> = { '{': '}', '[': ']', '(': ')' };
 
-/** The bracket behind the name of a data class with which a text begins. */
+/** Returns the opening bracket if the text starts with a data class. */
 export function bracketIn(begin: string): string | undefined {
   return /^\s*\[?\s*\w[\w.$]*([{([])\s*[A-Za-z_]\w*=\S/.exec(begin)?.[1];
 }
@@ -30,7 +31,7 @@ export function isPrinted(begin: string): boolean {
   return BEGIN.test(begin) || RUBY.test(begin) || bracketIn(begin) !== undefined;
 }
 
-/** Throws a `SyntaxError`. */
+/** Parses a printed object. Throws a `SyntaxError` if it is malformed. */
 export function parsePrinted(text: string): unknown {
   const reader = new Printed(text);
   const value = reader.value(0);
@@ -38,7 +39,7 @@ export function parsePrinted(text: string): unknown {
   return value;
 }
 
-/** Deeper is no value of a history. */
+/** The maximum nesting depth of a history value. */
 const DEPTH_MAX = 100;
 
 class Printed {
@@ -49,7 +50,7 @@ class Printed {
     this.#text = text;
   }
 
-  /** Past blanks and commas; '' at the end. */
+  /** Skips whitespace and commas, and returns the next character, or '' at the end. */
   peek(): string {
     while (/[\s,]/.test(this.#text[this.#at] ?? '')) this.#at++;
     return this.#text[this.#at] ?? '';
@@ -68,7 +69,7 @@ class Printed {
     const inner = next === '{' ? this.#object(depth) : this.#list(next, depth);
     const given =
       next === '(' && (inner as unknown[]).length === 1 ? (inner as unknown[])[0] : inner;
-    // The name of a type says nothing, that of a variant what was done.
+    // A type name is irrelevant, whereas the name of an enum variant identifies the operation.
     return word === 'Some' || word.includes('.') || word.startsWith('&')
       ? given
       : { [word]: given };
@@ -80,7 +81,8 @@ class Printed {
     while (this.peek() !== close) {
       const [, ...names] = this.#match(NAME) ?? [];
       const name = names.find((each) => each !== undefined);
-      if (name === undefined) throw new SyntaxError(`a name expected before "${this.peek()}"`);
+      if (name === undefined)
+        throw new SyntaxError(`expected a field name before "${this.peek()}"`);
       found[name] = this.value(depth + 1);
     }
     this.#at++;
@@ -92,11 +94,11 @@ class Printed {
     const items: unknown[] = [];
     for (;;) {
       const c = this.peek();
-      if (c === '') throw new SyntaxError(`"${open}" does not end`);
+      if (c === '') throw new SyntaxError(`unclosed "${open}"`);
       if (c === CLOSED[open]) break;
       if ('}])'.includes(c)) throw new SyntaxError(`unexpected "${c}"`);
       const item = this.value(depth + 1);
-      // Go has blanks between the items of a list.
+      // Go separates list items with spaces.
       if (typeof item === 'string' && /^-?\d+( -?\d+)+$/.test(item))
         items.push(...item.split(' ').map(exactNumber));
       else items.push(item);
@@ -108,7 +110,7 @@ class Printed {
   #string(quote: string): string {
     let text = '';
     for (this.#at++; this.#text[this.#at] !== quote; this.#at++) {
-      if (this.#at >= this.#text.length) throw new SyntaxError('a text does not end');
+      if (this.#at >= this.#text.length) throw new SyntaxError('unterminated string');
       if (this.#text[this.#at] === '\\') this.#at++;
       text += this.#text[this.#at] ?? '';
     }
@@ -124,7 +126,7 @@ class Printed {
   }
 }
 
-/** What a word without quotes says: nothing, a truth value, a number, or itself. */
+/** Interprets an unquoted word as null, a boolean, a number or a string. */
 export function wordValue(word: string): unknown {
   if (Object.hasOwn(WORDS, word)) return WORDS[word];
   if (/^-?(0|[1-9]\d*)(\.\d+)?(e[-+]?\d+)?$/i.test(word)) return exactNumber(word);

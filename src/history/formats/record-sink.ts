@@ -1,13 +1,13 @@
-/** Where the readers of the formats put what they find. */
+/** The destination for the records that a format's reader finds. */
 export interface RecordSink {
-  /** One event as an object with the fields of an event; `text` is shown if it is refused. */
+  /** Receives one event record. `text` is shown if the record is rejected. */
   record(record: Record<string, unknown>, text: string, line: number): void;
-  /** The text ended inside an event that begins on this line. */
+  /** Reports that the input ended inside an event that starts on this line. */
   torn(line: number): void;
-  /** Reads have answers here: one without says that there was nothing. */
+  /** Reports that reads in this file have results, so that a read without one means that the key was absent. */
   answered(): void;
-  /** Something that was chosen, for whoever reads the verdict. */
+  /** Reports an inference that the user should know about. */
   note(what: string): void;
-  /** Throws a `UserError` with file and line. */
+  /** Throws a `UserError` with the file name and line number. */
   refuse(why: string, text: string, line: number): never;
 }

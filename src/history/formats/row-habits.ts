@@ -1,6 +1,6 @@
 /**
- * What the rows of a program tell together: whether writes have values and reads have answers, what an empty text is,
- * whether messages are errors, and whether addresses are keys.
+ * Infers conventions that only show across all rows: whether writes have values and reads have results, what an empty
+ * string means, whether messages are errors, and whether URLs are keys.
  */
 import { plural } from '../../base/figures.ts';
 import { keysIn } from './addresses.ts';
@@ -10,41 +10,41 @@ import { outcomeOf } from './words.ts';
 
 type Json = Record<string, unknown>;
 
-/** Without a value they say nothing. */
+/** The operations that are meaningless without a value. */
 const GIVING = new Set(['write', 'w', 'put', 'set', 'append', 'enqueue', 'push']);
-/** Operations on texts, which begin with an empty one. */
+/** The operations on strings, whose initial value is the empty string. */
 const ON_TEXTS = new Set(['get', 'put', 'append']);
 
-/** Who was answered did not fail. */
+/** Returns whether the event is a read with a result, which shows that it did not fail. */
 export function isAnswered({ f, value }: Json): boolean {
   return ASKING.has(String(f)) && (value ?? '') !== '';
 }
 
 export class RowHabits {
-  /** Reads have answers here: one without says that there was nothing. */
+  /** Whether reads have results, so that a read without one means that the key was absent. */
   answered = false;
-  /** The first operation that gives nothing although it should; null: others do. */
+  /** The first write without a value, or null once any write has had one. */
   #idle: Place | null | undefined;
   readonly #emptyAnswers: Json[] = [];
   #emptyGiven = false;
   #onTexts = true;
-  /** Ends with a message that names no error, and whether others have none. */
+  /** The completions with a message that is not clearly an error, and whether any completion has no message. */
   readonly #remarked: Json[] = [];
   #isSilent = false;
-  /** Invocations of what is no question. */
+  /** The invocations of operations other than reads. */
   readonly #given: Json[] = [];
-  /** Answers that stand in two fields, with the other one. */
+  /** The reads with both a result and a different value, each paired with that value. */
   readonly #twofold: (readonly [end: Json, other: unknown])[] = [];
-  /** Somewhere both are the same: there the result is the answer. */
+  /** Whether the result and the value were ever equal, which confirms that the result field holds the response. */
   #isTwice = false;
-  /** Events with what may be a key. */
+  /** The events with a possible key. */
   readonly #keyed: Json[] = [];
-  /** Ends with a code that is none of HTTP, and whether others have one of HTTP. */
+  /** The completions with a non-HTTP status code, and whether any has an HTTP success code. */
   readonly #coded: (readonly [end: Json, code: unknown])[] = [];
   #isHttp = false;
   readonly #codes = new Set<unknown>();
 
-  /** `tells`: the row says by itself that this is its answer. */
+  /** Observes one record. `isExplicit` means that the row explicitly marks its value as the result. */
   look(record: Json, place: Place, tells: boolean): void {
     const { type, value } = record;
     const f = String(record['f']);
@@ -57,23 +57,23 @@ export class RowHabits {
     this.#onTexts &&= ON_TEXTS.has(f) && (value === null || typeof value === 'string');
   }
 
-  /** The first write, if none has a value. */
+  /** The first write, if no write has a value. */
   get idle(): Place | undefined {
     return this.#idle ?? undefined;
   }
 
-  /** Takes the end of a question beside whose answer another value stands. */
+  /** Observes the completion of a read that has a value in addition to its result. */
   lookAtAnswer(end: Json, result: unknown, other: unknown): void {
     if (end['type'] !== 'ok' || !ASKING.has(String(end['f']))) return;
     if (end['value'] !== other) this.#twofold.push([end, other]);
     else this.#isTwice ||= result === other;
   }
 
-  /** Takes the end of an operation with what may be the code of its outcome. */
+  /** Observes a completion with a field that may be its status code. */
   lookAtCode(end: Json, code: unknown): void {
     const outcome = outcomeOf(code);
     if (outcome !== undefined) {
-      // Failures alone do not say how success is told: that may be 0, or nothing.
+      // Failure codes alone do not reveal how success is encoded, which may be 0 or an empty field.
       this.#isHttp ||= outcome === 'ok';
       return;
     }
@@ -81,7 +81,7 @@ export class RowHabits {
     if (end['type'] === 'ok' && !isAnswered(end)) this.#coded.push([end, code]);
   }
 
-  /** Takes the end of an operation of which only a message may say that it failed. */
+  /** Observes a completion whose only possible sign of failure is a message. */
   lookAtRemark(end: Json): void {
     const { error } = end;
     if (isAnswered(end)) return;
@@ -89,21 +89,21 @@ export class RowHabits {
     else this.#remarked.push(end);
   }
 
-  /** Its key may be one, or an address that was called. */
+  /** Observes an event whose key field may be a real key or just a URL. */
   lookAtKey(event: Json): void {
     if (event['key'] !== undefined) this.#keyed.push(event);
   }
 
-  /** Was there something that only all rows tell together? */
+  /** Whether any interpretation depends on seeing all rows. */
   get isUnsure(): boolean {
     const { length } = this.#remarked;
     const codes = this.#codes.size + (this.#isHttp ? 1 : 0);
     return length + this.#keyed.length + this.#twofold.length > 0 || codes > 1;
   }
 
-  /** Settles what that is, and says what was chosen. */
+  /** Resolves the ambiguities, and returns notes on the choices made. */
   settle(): string[] {
-    // Some languages have an empty text where there is nothing: so it is, if nobody wrote one.
+    // Some languages return an empty string for an absent value. Assume so if no empty string was written.
     if (!this.#emptyGiven && !this.#onTexts)
       for (const record of this.#emptyAnswers) record['value'] = null;
     return [
@@ -114,7 +114,10 @@ export class RowHabits {
     ];
   }
 
-  /** Results that nobody wrote say how reads went, if their values were written. */
+  /**
+   * If the values of reads were written and their results were not, the results are statuses and the values are the
+   * responses.
+   */
   #settleAnswers(): string[] {
     if (this.#twofold.length === 0 || this.#isTwice) return [];
     const text = (value: unknown): string => JSON.stringify(value);
@@ -127,11 +130,11 @@ export class RowHabits {
     if (!isOutcome) return [];
     for (const [end, other] of this.#twofold) end['value'] = other;
     return [
-      'the results of reads were never written, but their values were: those are taken as the answers; --map result=FIELD says otherwise',
+      'reads use their value field as the response, because their results were never written and their values were; override with --map result=FIELD',
     ];
   }
 
-  /** Success is told by HTTP, else by 0, else by no code at all: any other is a failure. */
+  /** Success is an HTTP success code, or else 0, or else no code. Any other code makes the operation indeterminate. */
   #settleCodes(): string[] {
     const codes = this.#coded.map(([, code]) => String(code));
     const good = this.#isHttp ? 'ok' : ['0', 'null'].find((code) => codes.includes(code));
@@ -141,21 +144,21 @@ export class RowHabits {
     if (first === undefined) return [];
     for (const [end] of failed) end['type'] = 'info';
     return [
-      `${plural(failed.length, 'operation')} without a code of success (${first[1] === null ? 'none' : worded(first[1])}): nobody knows whether ${failed.length === 1 ? 'it' : 'each'} happened; --map type=FIELD if another field tells`,
+      `${plural(failed.length, 'operation')} without a success code (${first[1] === null ? 'none' : worded(first[1])}): treated as indeterminate; use --map type=FIELD if another field holds the outcome`,
     ];
   }
 
-  /** Remarks stand beside all operations; what only some are told went wrong. */
+  /** A message on every operation is a comment, whereas a message on only some of them indicates an error. */
   #settleRemarks(): string[] {
     const { length } = this.#remarked;
     if (length === 0 || !this.#isSilent) return [];
     for (const end of this.#remarked) end['type'] = 'info';
     return [
-      `${plural(length, 'operation')} with a message, which others have not: taken as an error, so nobody knows whether ${length === 1 ? 'it' : 'each'} happened`,
+      `${plural(length, 'operation')} with a message that others lack: treated as an error, so the outcome is indeterminate`,
     ];
   }
 
-  /** What is both written and read is a key, unless it is the value again. Else it may say anything. */
+  /** The field is a key only if its values are both written and read, and it does not just repeat the value. */
   #settleKeys(): string[] {
     if (this.#keyed.length === 0) return [];
     const notes = keysIn(this.#keyed);
@@ -169,12 +172,12 @@ export class RowHabits {
     if (isSteady(this.#keyed) && isShared && !isValue) return notes;
     for (const event of this.#keyed) delete event['key'];
     return [
-      'no field is taken as the key: one that may be is not both written and read, or is the value again; --map key=FIELD says otherwise',
+      'no field is used as the key: the candidate is not both written and read, or only repeats the value; override with --map key=FIELD',
     ];
   }
 }
 
-/** Has each operation one key from its beginning to its end? */
+/** Returns whether every operation has the same key in its invocation and completion. */
 function isSteady(events: readonly Json[]): boolean {
   const asked = new Map<unknown, unknown>();
   return events.every(({ type, process, key }) => {

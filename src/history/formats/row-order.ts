@@ -1,4 +1,4 @@
-/** Rows that were taken, as events in the order in which they happened. */
+/** Sorts the parsed rows into events in time order. */
 import { within } from '../../base/within.ts';
 import type { Shown } from './day-clock.ts';
 import { type Operation, type Place, type Row, inTime, pairedByTime } from './in-time.ts';
@@ -21,7 +21,7 @@ export class RowOrder {
     this.#times = times;
   }
 
-  /** Hands on all events. `runs`: rows are of several, by this column. */
+  /** Emits all events. `runs` is the run column, if the rows belong to several runs. */
   finish(runs: RunColumn | undefined): void {
     this.#anew();
     this.#newestFirst();
@@ -35,9 +35,7 @@ export class RowOrder {
     const back = this.events.find(({ at }, i) => isBefore(at, this.events[i - 1]?.at));
     const paired = back === undefined ? undefined : pairedByTime(this.events);
     if (back === undefined || paired === undefined) return this.#asTheyStand();
-    this.#sink.note(
-      `the times go back on line ${back.line}: events are taken in the order of their times`,
-    );
+    this.#sink.note(`the times decrease on line ${back.line}, so events were sorted by time`);
     this.#inTime(paired);
   }
 
@@ -47,11 +45,11 @@ export class RowOrder {
     if (this.operations.every(({ ends }) => ends === undefined))
       this.#refuse(
         first,
-        'no operation has an end, so nobody knows what any of them did: say which column holds it with --map end=COLUMN.',
+        'no operation has an end time, so every outcome is indeterminate: specify the column with --map end=COLUMN.',
       );
   }
 
-  /** Puts times right where their clock began anew. */
+  /** Corrects the times if the clock wrapped around. */
   #anew(): void {
     if (!this.#times.isUnsure) return;
     const anew = this.#times.anew(this.#rows.filter((row): row is Shown & Ran => 'begins' in row));
@@ -70,20 +68,23 @@ export class RowOrder {
       !this.events.some(({ at }, i) => isBefore(this.events[i - 1]?.at, at));
     if (!isTurned) return;
     this.events.reverse();
-    this.#sink.note('the newest row stands first: rows are taken from the last to the first');
+    this.#sink.note('the newest row comes first, so the rows were read in reverse order');
   }
 
   #part({ name, isSure }: RunColumn): void {
     const rows = this.#rows;
     const odd = rows.find(({ events }) => events.some(({ f }) => f === 'txn'));
     if (odd !== undefined)
-      this.#refuse(odd, `the column ${name} names several runs: save each in a file of its own.`);
+      this.#refuse(
+        odd,
+        `the column ${name} identifies several runs: save each in a separate file.`,
+      );
     const isApart = isSure || areAnew(rows);
     if (isApart) partRuns(rows);
     this.#sink.note(
       isApart
-        ? `the column ${name} names several runs: each begins anew, with keys and clients of its own; without that column all rows are one history`
-        : `all rows are one history, whatever their ${name}; --map run=${name} if each begins anew`,
+        ? `the column ${name} identifies several runs, each checked with its own keys and clients; remove that column to treat all rows as one history`
+        : `all rows are treated as one history regardless of their ${name}; use --map run=${name} if each is a separate run`,
     );
   }
 
@@ -103,7 +104,7 @@ export class RowOrder {
     return [...events, ...operations];
   }
 
-  /** Are the rows steps of transactions, of which only the ends are told? */
+  /** Whether the rows are transaction statements that have only completions. */
   get #areStepsAlone(): boolean {
     const { events } = this;
     return (
@@ -112,10 +113,10 @@ export class RowOrder {
     );
   }
 
-  /** Nothing says when they began: all are open at once. */
+  /** Emits all operations as concurrent, because their start times are unknown. */
   #allAtOnce(): void {
     this.#sink.note(
-      'no row says when it began: nothing is known of the order of transactions in time, nor within a client',
+      'no row has a start time, so the real-time and session order of transactions is unknown',
     );
     for (const [process, { record, text, line }] of this.events.entries()) {
       const value = ASKING.has(String(record['f'])) ? null : record['value'];

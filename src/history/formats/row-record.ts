@@ -1,43 +1,49 @@
-/** The cells of one row as an event: what was asked for, what came back, and what became of it. */
+/** Converts the cells of one row to an event, with its argument, result and outcome. */
 import type { Columns, Field } from './fields.ts';
 import { typeOf } from './words.ts';
 
 type Json = Record<string, unknown>;
 
-/** What stands in the cells of a row, by field; null: nothing. */
+/** Returns a row's cell for a field, or null if it is empty. */
 export type Cells = (field: Field) => unknown;
 
-/** The field `txn` of an event: its transaction, by a name that holds the client's, and the number of its row. */
+/** The `txn` field of an event: a transaction name that includes the client, and the row number. */
 export interface TxnStep {
   readonly name: string;
   readonly row: number;
 }
 
-/** What a row tells. */
+/** A row with its resolved columns. */
 export interface Told {
   readonly of: Cells;
-  /** It asked for something that was not there. */
+  /** Whether the row is a read of an absent key. */
   readonly isAbsent: boolean;
   readonly columns: Columns;
 }
 
-/** Answered with what they found, and asked with nothing. */
+/** The operations that take no argument and return what they find. */
 export const ASKING = new Set(['read', 'r', 'get', 'dequeue', 'pop', 'generate']);
-/** How programs say that there was no error. */
+/** Matches the ways in which programs say that there was no error. */
 export const NO_ERROR = /^(?:|false|no|none|null|nil|<nil>|ok|success|0+|\[\]|\{\})$/i;
-/** A message tells of one by such words; others may be remarks. */
+/** Matches words that mark a message as an error rather than a comment. */
 export const ERROR =
   /\berr|error|fail|time.?d?.?out|deadline|refus|reject|unavail|unreach|reset|exception|abort|cancel|clos|lost|unknown/i;
-/** A field of any name may say by such words alone that an operation failed. */
+/** Matches values that indicate a failure in a field of any name. */
 export const FAILURE =
   /^(?:(?:rpc )?error: .*|(?:[\w/]+ )?(?:fail|failed|failure|error|errored|aborted|rejected|time(?:d[ _-]?)?out|unavailable|deadline[ _]exceeded))$/i;
-/** What a read is told that finds nothing: an answer, and no failure. */
+/** Matches a not-found response to a read, which is a result rather than a failure. */
 const ABSENT = /^404$|^\W*(?:err)?no(?:t[ _-]?found|(?:[ _-]?such)?[ _-]?(?:key|item|row))\W*$/i;
-/** The same at the end of a longer error: `get x: key not found`. What else is missing there may be a node. */
+/**
+ * Matches a missing key at the end of a longer error, such as `get x: key not found`. Other missing things may be
+ * nodes.
+ */
 const NO_KEY =
   /(?:^|[:=]\s*)(?:the )?(?:specified )?key(?: \S+)? ?(?:was |is )?(?:not ?found|does(?: not|n't) exist)(?:error|exception)?(?:: *\S+)?\W*$/i;
 
-/** Did it ask for something that was not there? Who calls that a failure, or does not know, is taken at his word. */
+/**
+ * Returns whether the row is a read of an absent key. An explicit failed or indeterminate status takes precedence over
+ * the error text.
+ */
 export function isAbsence(of: Cells): boolean {
   if (!ASKING.has(worded(of('f')).trim().toLowerCase())) return false;
   const told = [of('type'), of('outcome')];
@@ -48,17 +54,17 @@ export function isAbsence(of: Cells): boolean {
   return isAnswered && (isMissed || ABSENT.test(error) || NO_KEY.test(error));
 }
 
-/** The outcome, where it stands in the place of an answer; undefined: that is another one. */
+/** Returns the outcome if the result field holds one, or undefined if it holds a real result. */
 export function toldBy(result: unknown, f: string): string | undefined {
   const type = typeOf(result);
   if (ASKING.has(f)) return /^(error|fail|timeout)/i.test(String(result)) ? type : undefined;
-  // An addition may answer that it changed nothing.
+  // An add may return false to say that it changed nothing.
   const refused = result !== 'false' || /^(cas|compare|acquire|release|lock)/i.test(f);
   if (type === undefined && typeof result === 'string' && FAILURE.test(result)) return 'info';
   return type === 'invoke' || !refused ? undefined : type;
 }
 
-/** What every event of a row has. */
+/** Builds the fields that all events of a row share. */
 export function common(of: Cells, type: string | undefined): Json {
   const [f, key, node, error, txn] = [of('f'), of('key'), of('node'), of('error'), of('txn')];
   const name = typeof f === 'string' ? f.trim().toLowerCase() : f;
@@ -70,7 +76,7 @@ export function common(of: Cells, type: string | undefined): Json {
   return record;
 }
 
-/** What was asked for; of a cas with the old value in a column of its own both. */
+/** Returns the operation's argument. For a cas with a separate column for the old value, it is the pair. */
 export function askedOf({ of, columns }: Told): unknown {
   const [old, value] = [of('old'), of('value')];
   const isTold = old !== null || (columns.old !== undefined && value !== null);
@@ -78,17 +84,17 @@ export function askedOf({ of, columns }: Told): unknown {
   return apart ? [old, value] : value;
 }
 
-/** The answer of what asks is its value, in whichever column it stands. */
+/** Sets the value and result of an event. The response to a read becomes its value, whichever column holds it. */
 export function answer(record: Json, row: Told, answered: boolean): void {
   const { of, isAbsent, columns } = row;
-  // The result may be another thing.
+  // A result column with an ambiguous name may hold something else.
   const isUnsure = columns.unsure?.has('result') === true;
   const result = of('result');
   const asks = ASKING.has(String(record['f']));
   const asked = askedOf(row);
   const isAnswer = !isOutcome(result, asked) && (asked === null || !isUnsure);
   const told = result !== null && answered && asks && isAnswer;
-  // A question may have an empty value, or a key and nothing.
+  // A read's invocation has no value, unless it is a key-value tuple.
   const silent = isAbsent || (asks && !answered && !Array.isArray(asked));
   record['value'] = silent ? null : told ? result : asked;
   if (result !== null && !told && !isUnsure) record['result'] = result;
@@ -96,18 +102,21 @@ export function answer(record: Json, row: Told, answered: boolean): void {
 
 const OUTCOME = /^(?:ok|success|succeeded|successful|error|fail|failed|failure|timeout)$/i;
 
-/** Does the result of a question say how it went, and not what was found? Truth values may be answers, too. */
+/**
+ * Returns whether a read's result is a status rather than the value found. A boolean counts as a status only if there
+ * is also a value.
+ */
 export function isOutcome(result: unknown, value: unknown): boolean {
   const word = worded(result);
   return OUTCOME.test(word) || ((value ?? '') !== '' && /^(?:true|false)$/.test(word));
 }
 
-/** As text. */
+/** Converts a cell to a string. */
 export function worded(x: unknown): string {
   return typeof x === 'string' ? x : JSON.stringify(x);
 }
 
-/** As it stands in a message. */
+/** Formats a cell for an error message. */
 export function shown(x: unknown): string {
   return typeof x === 'string' ? `"${x}"` : JSON.stringify(x);
 }

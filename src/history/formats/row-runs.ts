@@ -1,4 +1,4 @@
-/** Several runs in one table: each begins anew, so its keys and its clients are its own. */
+/** Handles tables that contain several independent runs, each with its own keys and clients. */
 import type { Shown } from './day-clock.ts';
 import type { Columns } from './fields.ts';
 import { compareMoments } from './moments.ts';
@@ -6,25 +6,25 @@ import { type TxnStep, worded } from './row-record.ts';
 
 type Json = Record<string, unknown>;
 
-/** A row with the events that it told, and its run; null: it names none. */
+/** A row with its events and its run, which is null if the row has none. */
 export interface Ran extends Partial<Shown> {
   readonly run: unknown;
   readonly events: readonly Json[];
 }
 
-/** The column that tells the run; `isSure`: by its name it can be nothing else. */
+/** The run column. `isSure` means that its name is unambiguous. */
 export interface RunColumn {
   readonly name: string;
   readonly isSure: boolean;
 }
 
-/** Looks at the run of each row. */
+/** Tracks the run of each row. */
 export class RowRuns {
   #column: RunColumn | undefined;
   #first: unknown = null;
-  /** Is the last row of another run than the first? */
+  /** Whether the last row belongs to a different run than the first. */
   isOther = false;
-  /** The column, if it names several runs. */
+  /** The run column, if it contains several runs. */
   several: RunColumn | undefined;
 
   named(names: readonly string[], { run = -1, unsure }: Columns): void {
@@ -32,7 +32,7 @@ export class RowRuns {
     this.#column = name === undefined ? undefined : { name, isSure: unsure?.has('run') !== true };
   }
 
-  /** `run`: null where none is named. */
+  /** Observes a row's run, which is null if it has none. */
   look(run: unknown): void {
     this.#first ??= run;
     this.isOther = run !== null && run !== this.#first;
@@ -40,7 +40,7 @@ export class RowRuns {
   }
 }
 
-/** Gives each run keys and clients of its own. */
+/** Gives each run its own keys and clients. */
 export function partRuns(rows: readonly Ran[]): void {
   for (const { run, events } of rows)
     for (const event of run === null ? [] : events) {
@@ -52,7 +52,10 @@ export function partRuns(rows: readonly Ran[]): void {
     }
 }
 
-/** Is a client back in a run that it had left, or in two at a time? Then they are no rounds of one history. */
+/**
+ * Returns whether a client returns to a run that it had left, or is in two at once. The runs are then independent
+ * rather than rounds of one history.
+ */
 export function areAnew(rows: readonly Ran[]): boolean {
   const last = new Map<unknown, Shown & Ran>();
   const left = new Set<string>();

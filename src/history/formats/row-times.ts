@@ -1,4 +1,4 @@
-/** The times in the cells of rows: when something was, which unit they count, and where a duration ends. */
+/** Parses the times in rows, including their unit and the end time that a duration implies. */
 import { type Columns, type Field, unitOf } from './fields.ts';
 import { type Shown, beginOf, inRound } from './day-clock.ts';
 import type { Place } from './in-time.ts';
@@ -16,21 +16,21 @@ import {
 import type { RecordSink } from './record-sink.ts';
 import { type Cells, shown, worded } from './row-record.ts';
 
-/** A row, and where it stands. */
+/** A row with its source location. */
 export interface Timed extends Place {
   readonly of: Cells;
 }
 
 export class RowTimes {
   readonly #sink: RecordSink;
-  /** The first day with slashes. */
+  /** The first date that was written with slashes. */
   #day: string | undefined;
   #dated = false;
-  /** The first time of day, after how long its clock begins anew, and whether others are far from it. */
+  /** The first time of day, the period after which that clock wraps, and whether any other time is far from it. */
   #shown: Moment | undefined;
   #round = 0;
   #isFar = false;
-  /** What times and durations count, if that is known. */
+  /** The units of times and durations, if known. */
   #unit: string | undefined;
   #durationUnit: string | undefined;
 
@@ -38,23 +38,23 @@ export class RowTimes {
     this.#sink = sink;
   }
 
-  /** The name of a column may tell its unit. */
+  /** Takes the units from the column names, if they contain any. */
   named(names: readonly string[], { start, time, duration }: Columns): void {
     this.#unit = unitOf(names[start ?? time ?? -1] ?? '');
     this.#durationUnit = unitOf(names[duration ?? -1] ?? '');
   }
 
-  /** Undefined: there is none. */
+  /** Parses a time field of a row, or returns undefined if it is empty. */
   of(row: Timed, field: Field): Moment | undefined {
     const cell = withDate(row.of(field), row.of('date'));
     if (cell === null) return undefined;
     this.#dated ||= typeof cell === 'string' && cell.includes(':');
     const day = slashDay(cell);
-    // Where all is of one day it does not matter which number is the month.
+    // If all rows have the same date, it does not matter which number is the month.
     if (day !== undefined && day !== (this.#day ??= day) && [day, this.#day].some(isUnclearDay))
       this.#refuse(
         row,
-        `the ${field} is ${shown(cell)}, after a ${this.#day}: which number is the month? Save dates as 2026-03-01.`,
+        `the ${field} is ${shown(cell)} and an earlier date is ${this.#day}, so the month is ambiguous. Save dates as 2026-03-01.`,
       );
     const at =
       momentOf(cell) ??
@@ -70,12 +70,12 @@ export class RowTimes {
     return at;
   }
 
-  /** Are times of day so far from each other that only all rows explain them? */
+  /** Whether the times of day are so far apart that all rows are needed to interpret them. */
   get isUnsure(): boolean {
     return this.#isFar;
   }
 
-  /** What the times of these rows count as, where the clock began anew; undefined: as they stand. */
+  /** Returns a function that corrects times for a clock wraparound, or undefined if there was none. */
   anew(rows: readonly Shown[]): ((at: Moment) => Moment) | undefined {
     const round = this.#round;
     const first = this.#isFar ? beginOf(rows, round) : undefined;
@@ -83,30 +83,28 @@ export class RowTimes {
     if (typeof first === 'object')
       return this.#refuse(
         first,
-        `the times go back by hours: is this the next ${next}? Save them with their dates, as in 2026-03-01 09:05:00.5.`,
+        `the times jump backward, which may or may not be the next ${next}. Save them with their dates, as in 2026-03-01 09:05:00.5.`,
       );
     if (first === undefined) return undefined;
-    this.#sink.note(
-      `the clock begins anew: its earlier times are taken as those of the next ${next}`,
-    );
+    this.#sink.note(`the clock wraps around: earlier times are assigned to the next ${next}`);
     return (at) => inRound(at, first, round);
   }
 
-  /** Where a duration tells the end. Seconds with milliseconds beside them are common: the names have to say it. */
+  /**
+   * Computes the end time from a duration. Start times and durations often have different units, so the column names
+   * must specify them.
+   */
   endOf(begins: Moment, row: Timed): Moment | undefined {
     const told = row.of('duration');
-    // A dash, or `n/a`.
+    // The cell is a placeholder such as a dash or `n/a`.
     if (told === null || !/\d/.test(worded(told))) return undefined;
     const [span, number, tick] = [spanOf(told), Number(told), this.tick(begins)];
     if (span === undefined && Number.isNaN(number))
-      this.#refuse(
-        row,
-        `the duration is ${shown(told)}; expected a number, perhaps with its unit.`,
-      );
+      this.#refuse(row, `the duration is ${shown(told)}; expected a number with an optional unit.`);
     const ask = (what: string, example: string): never =>
       this.#refuse(
         row,
-        `the ${what}, of which unit? Say so in the name of its column, as in ${example}.`,
+        `the ${what}, but its unit is unknown. Add the unit to the column name, as in ${example}.`,
       );
     const known = span !== undefined || this.#durationUnit !== undefined;
     const since = Number(begins.whole) * tick > 1e18;
@@ -118,7 +116,9 @@ export class RowTimes {
     return later(begins, (span ?? number * nanosecondsOf(this.#durationUnit, begins)) / tick);
   }
 
-  /** Nanoseconds that a time counts, by the first of them. Of dates these are counted anyway. */
+  /**
+   * Returns the length of one time unit in nanoseconds, inferred from the first time. Dates are always in nanoseconds.
+   */
   tick(first: Moment): number {
     return this.#dated ? 1 : nanosecondsOf(this.#unit, first);
   }
@@ -128,7 +128,7 @@ export class RowTimes {
   }
 }
 
-/** A time of day behind its date, where that stands in a column of its own. */
+/** Prepends the date to a time of day if it has its own column. */
 function withDate(time: unknown, date: unknown): unknown {
   if (date === null || roundOf(time) === 0) return time;
   return `${worded(date).replace(/[T ].*$/, '')} ${time}`;

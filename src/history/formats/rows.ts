@@ -1,4 +1,7 @@
-/** Rows of a table, or JSON objects with names of their own, as events: one per row, or both ends of an operation. */
+/**
+ * Converts table rows, or JSON objects with custom field names, to events. A row holds either one event or a whole
+ * operation.
+ */
 import { plural } from '../../base/figures.ts';
 import { type ColumnMap, type Columns, type Field, isTruth, operationsIn } from './fields.ts';
 import type { Operation, Place, Row } from './in-time.ts';
@@ -29,11 +32,11 @@ import { nameOf, outcomeOf } from './words.ts';
 
 type Json = Record<string, unknown>;
 
-/** How programs say that an operation has not ended: never, or before it began. */
+/** Match the placeholders for a missing end time: the largest 64-bit integer, or a zero time before the start. */
 const NEVER = /^9223372036854775807$/;
 const NO_END = /^(?:0|-1|(?:0001|1970)-01-01[T ]00:00:00.*)$/;
 
-/** Other words for an end say that it is over, and not how it went. */
+/** Matches explicit success. Other completion words say only that the operation ended. */
 const SUCCESS = /^:?(?:ok|success|true|2\d\d$)/i;
 
 const SUM = /^(?:(?:grand )?total|sum|average):?$/i;
@@ -42,29 +45,29 @@ interface Given extends Timed, Told {
   readonly cells: readonly unknown[];
 }
 
-/** Takes rows; hands on their events at the end, since only then their order is known. */
+/** Collects rows and emits their events at the end, when their order is known. */
 export class Rows {
   readonly #sink: RecordSink;
-  /** Operations, by what the rows call them. */
+  /** The standard operation names, keyed by their names in the file. */
   readonly called: ReadonlyMap<unknown, string>;
-  /** Somebody said which column holds the answers. */
+  /** Whether `--map` specifies the result column. */
   readonly #isTold: boolean;
   readonly #times: RowTimes;
   readonly #order: RowOrder;
-  /** What each process does: its ends may not say that again. */
+  /** The current operation of each process, because a completion may not repeat it. */
   readonly #doing = new Map<unknown, unknown>();
   #isJepsens = false;
-  /** Rows may be steps of transactions. */
+  /** Whether the rows may be statements of transactions. */
   #hasSteps = false;
-  /** 1 and 0 say whether it succeeded. */
+  /** Whether 1 and 0 in the outcome column mean success and failure. */
   #truth = false;
-  /** Operations that were taken; those of nobody known; those that say in their own way that they did not end. */
+  /** The numbers of operations read, of those without a client, and of those with a placeholder end time. */
   #count = 0;
   #alone = 0;
   endless = 0;
-  /** How the first operation that was told as a call was taken. */
+  /** A note on how the first operation written as a call was parsed. */
   #call: string | undefined;
-  /** What a field that was not taken says of a failure. */
+  /** A note on a failure that was found in an unmapped field. */
   #failed: string | undefined;
   readonly #habits = new RowHabits();
   readonly runs = new RowRuns();
@@ -77,7 +80,7 @@ export class Rows {
     this.#isTold = 'result' in map;
   }
 
-  /** Names of the columns; that of a time may tell its unit. */
+  /** Receives the column names, which may contain a time unit. */
   named(names: readonly string[], columns: Columns): void {
     const { type, outcome } = columns;
     this.#truth = isTruth(names[outcome ?? type ?? -1] ?? '');
@@ -85,18 +88,18 @@ export class Rows {
     this.#times.named(names, columns);
   }
 
-  /** `cells`: values; null where there is nothing. */
+  /** Consumes one row. Empty cells are null. */
   take(columns: Columns, cells: readonly unknown[], text: string, line: number): void {
     const name = cells[columns.f ?? -1];
     const call = this.called.has(name) ? undefined : callIn(name);
     const given = cells[columns.value ?? -1] ?? null;
-    // `write value` beside a value is a name.
+    // A name such as `write value` next to a different value is not a call.
     if (call !== undefined && (given === null || given === (call.value ?? given))) {
-      this.#call ??= `operations are told as calls: ${shown(name)} is taken as ${Object.entries(
+      this.#call ??= `operations are written as calls: ${shown(name)} was parsed as ${Object.entries(
         call,
       )
         .map(([field, told]) => `${field}=${worded(told)}`)
-        .join(',')}; --map read=NAME if it is a name`;
+        .join(',')}; use --map read=NAME if it is an operation name`;
       return this.take(...withCall(columns, cells, call), text, line);
     }
     const who = cells[columns.process ?? -1];
@@ -110,7 +113,7 @@ export class Rows {
       if (field === 'f') return f;
       if (field === 'process' && own) return number;
       const cell = at === undefined ? null : (cells[at] ?? null);
-      // Clients may number their transactions each for itself.
+      // Each client may number its transactions independently.
       if (field === 'txn' && cell !== null)
         return { name: JSON.stringify([who, cell]), row: number };
       return field === 'error' && NO_ERROR.test(worded(cell)) ? null : cell;
@@ -120,33 +123,36 @@ export class Rows {
     if (own) this.#alone++;
     this.#hasSteps ||= columns.txn !== undefined && f !== 'txn';
     const isNamed = f !== null && typeof f !== 'number' && f !== 'true' && f !== 'false';
-    // Sums and remarks below a table say neither what was done nor when, or are called so.
+    // Skip totals and comments below a table, which have no operation and no time, or are labeled as totals.
     if (!isNamed && of('type') === null && (of('start') === null || SUM.test(String(cells[0]))))
-      return this.#sink.note(`line ${line} holds no operation and was left out`);
+      return this.#sink.note(`line ${line} contains no operation and was skipped`);
     if (!isNamed && f !== null)
-      this.#refuse(row, `the operation is ${f}: say what that means, as in --map read=0,write=1.`);
+      this.#refuse(
+        row,
+        `the operation is ${f}: specify what it means, as in --map read=0,write=1.`,
+      );
     this.runs.look(of('run'));
     if (columns.start === undefined) this.#event(row);
     else this.#operation(row);
   }
 
-  /** What the last row held, which is forgotten here: for whoever puts events in order without this. */
+  /** Removes and returns the last row, for callers that order the events themselves. */
   handOn(): Row | Operation | undefined {
     return this.#order.events.pop() ?? this.#order.operations.pop();
   }
 
-  /** Does it take all rows to say what some of them mean? */
+  /** Whether the meaning of some rows depends on seeing all of them. */
   get isUnsure(): boolean {
     const { several } = this.runs;
     return this.#hasSteps || this.#habits.isUnsure || this.#times.isUnsure || several !== undefined;
   }
 
-  /** Nanoseconds that a time counts, by the first of them. */
+  /** Returns the length of one time unit in nanoseconds, inferred from the first time. */
   tick(first: Moment): number {
     return this.#times.tick(first);
   }
 
-  /** Was a read answered so far, so that one without an answer says that nothing was there? */
+  /** Whether any read so far had a result, so that a read without one means that the key was absent. */
   get answered(): boolean {
     return this.#habits.answered && !this.#isJepsens;
   }
@@ -156,13 +162,13 @@ export class Rows {
     if (this.answered) this.#sink.answered();
     const { idle } = this.#habits;
     if (idle !== undefined)
-      this.#refuse(idle, 'no write has a value: say which field holds it with --map value=FIELD.');
+      this.#refuse(idle, 'no write has a value: specify the field with --map value=FIELD.');
     for (const note of [this.#call, this.#failed]) if (note !== undefined) this.#sink.note(note);
     if (this.#alone > 0)
-      this.#sink.note('no client is named: each operation is taken as that of a client of its own');
+      this.#sink.note('no client is specified, so each operation is assigned to its own client');
     if (this.endless > 0)
       this.#sink.note(
-        `${plural(this.endless, 'operation')} without an end (0, −1, or the first or last moment that there is stands for it)`,
+        `${plural(this.endless, 'operation')} without an end time (marked by 0, −1, or the minimum or maximum time)`,
       );
     this.#order.finish(this.runs.several);
   }
@@ -171,7 +177,7 @@ export class Rows {
     return this.#sink.refuse(why, text, line);
   }
 
-  /** What an event is; where its end and its outcome stand apart, the outcome. */
+  /** Returns the type of an event, preferring the outcome column for a completion. */
   #type(row: Given): string | undefined {
     if (row.isAbsent) return 'ok';
     const type = this.#word(row, 'type');
@@ -185,7 +191,7 @@ export class Rows {
     this.#habits.look(record, row, answers || isAbsent);
   }
 
-  /** Does a field that was not taken say that the operation failed? */
+  /** Marks the operation as indeterminate if an unmapped field indicates a failure. */
   #lookAtOthers(end: Json, { cells, columns, line }: Given): void {
     const taken = Object.entries(columns).flatMap(([field, at]) =>
       field !== 'key' && columns.unsure?.has(field as Field) === true ? [] : [at],
@@ -195,7 +201,7 @@ export class Rows {
     );
     if (word === undefined) return;
     end['type'] = 'info';
-    this.#failed ??= `line ${line} says ${shown(word)} in a field that may tell something else: nobody knows whether such operations happened; --map type=FIELD if it tells`;
+    this.#failed ??= `line ${line} has ${shown(word)} in an unmapped field: such operations are treated as indeterminate; use --map type=FIELD if that field is the outcome`;
   }
 
   #lookAtAnswer(end: Json, of: Cells): void {
@@ -213,7 +219,7 @@ export class Rows {
         ? undefined
         : this.#refuse(
             row,
-            `the type is ${shown(cell)}; expected invoke, ok, fail or info, or a word that says the same.`,
+            `the type is ${shown(cell)}; expected invoke, ok, fail or info, or a synonym.`,
           ))
     );
   }
@@ -234,7 +240,7 @@ export class Rows {
     this.#order.events.push({ record, at, run: of('run'), text, line });
   }
 
-  /** One row, two events; without an end nobody knows what became of it. */
+  /** Converts one row to two events. An operation without an end time is indeterminate. */
   #operation(row: Given): void {
     const { of, columns, text, line } = row;
     const begins = this.#times.of(row, 'start') ?? this.#refuse(row, 'the start is missing.');
@@ -264,14 +270,14 @@ export class Rows {
   }
 }
 
-/** Was it told of an error? Who was, and of nothing else, does not know what happened. */
+/** Returns whether the row has an error. An error without an explicit status makes the operation indeterminate. */
 function hasError({ of, columns }: Given): boolean {
   const error = of('error');
   const isRemark = columns.unsure?.has('error') === true && !ERROR.test(worded(error));
   return error !== null && !isRemark;
 }
 
-/** Does a row tell the end of an operation, and not all of it? */
+/** Returns whether a row is a completion event rather than a whole operation. */
 function isEnd({ start, type = -1 }: Columns, cells: readonly unknown[]): boolean {
   const told = cells[type] ?? null;
   return start === undefined && told !== null && outcomeOf(told) !== 'invoke';

@@ -1,27 +1,27 @@
 /**
- * Lists of operations that are several runs, and no single history: there a client is back at the beginning. Lists of
- * clients, keys and kinds of operations, and one after the other from the same run, are one history.
+ * Detects lists of operations that are separate runs rather than one history, because a client's time goes back to the
+ * start. Lists per client, key or operation type, and consecutive lists from one run, form a single history.
  */
 import type { Columns, Field } from './fields.ts';
 import { type Moment, compareMoments, momentOf } from './moments.ts';
 
-/** When something began last, by who did what to which key. */
+/** The latest start time for each combination of client, operation and key. */
 type Begun = Map<string, Moment>;
 
-/** A field around a list that names its run. */
+/** Matches a wrapper field that identifies a run. */
 const RUN = /^(?:run|trial|seed)(?:_?(?:id|no|number))?$/i;
-/** One that names a node. */
+/** Matches a wrapper field that identifies a node. */
 const NODE = /^(?:node|server|replica|host)(?:_?(?:id|no|name|number))?$/i;
 
 export class SeveralRuns {
-  /** What the first list says of its run. */
+  /** The run of the first list. */
   #run: unknown;
   readonly #before: Begun = new Map();
   #now: Begun = new Map();
   #isListed = false;
   #node: unknown;
 
-  /** What follows stands in a list of its own, perhaps that of a node, whose clients may be numbered anew. */
+  /** Starts a new list. It may belong to a node, which may number its clients independently. */
   nextList(around: Readonly<Record<string, unknown>> = {}): void {
     this.#node = Object.entries(around).find(([name]) => NODE.test(name))?.[1];
     for (const [what, at] of this.#now) keepLatest(this.#before, what, at);
@@ -29,9 +29,9 @@ export class SeveralRuns {
     this.#isListed = true;
   }
 
-  /** Does the object around a list name another run than the first? */
+  /** Returns whether the wrapper object names a different run than the first one. */
   isOther(around: Readonly<Record<string, unknown>>): boolean {
-    // Clients may have seeds of their own.
+    // Each client may have its own seed.
     const isClients = ['client', 'process'].some((name) => name in around);
     const run = Object.entries(around).find(
       ([name]) => RUN.test(name) && !(isClients && /^seed/i.test(name)),
@@ -40,7 +40,7 @@ export class SeveralRuns {
     return run !== undefined && run !== this.#run;
   }
 
-  /** Was this over before the same client did the same again, in a list before this one? */
+  /** Returns whether the operation ended before the same client started the same operation in an earlier list. */
   isBack(columns: Columns, values: readonly unknown[]): boolean {
     if (!this.#isListed) return false;
     const of = (field: Field): unknown => values[columns[field] ?? -1];
@@ -50,7 +50,7 @@ export class SeveralRuns {
     const what = [String(this.#node), ...parts].join('\n');
     keepLatest(this.#now, what, begins);
     const before = this.#before.get(what);
-    // An end before the beginning says that there is none.
+    // An end time before the start is a placeholder for a missing one.
     return before !== undefined && compareMoments(begins, ends) <= 0 && isEarlier(ends, before);
   }
 }

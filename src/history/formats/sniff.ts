@@ -1,4 +1,4 @@
-/** Which format a history has, from how it begins. */
+/** Detects the format of a history from its first bytes. */
 import { isCsv } from './csv-events.ts';
 import { type ColumnMap, columnsIn, speaksOtherwise } from './fields.ts';
 import { isLog } from './log-events.ts';
@@ -8,7 +8,10 @@ import { hasSnippet } from './snippet-events.ts';
 
 export type Format = 'jsonl' | 'json' | 'edn' | 'snippet' | 'lists' | 'log' | 'csv';
 
-/** `jsonl`: an object with our names per line; `json`: objects of any other form; `log`: events among other lines. */
+/**
+ * `jsonl` is one object with standard field names per line, `json` is any other JSON layout, and `log` is events among
+ * other lines.
+ */
 export function sniffFormat(begin: string): Format {
   const text = begin.replace(/^\uFEFF/, '').trimStart();
   if (TEXT_KEY.test(text)) return 'edn';
@@ -23,18 +26,18 @@ export function sniffFormat(begin: string): Format {
   return isCsv(text) ? 'csv' : 'log';
 }
 
-/** `{"process" 0`, `{"type" :invoke`: a map of EDN whose keys are texts. */
+/** Matches an EDN map with string keys, such as `{"process" 0` or `{"type" :invoke`. */
 const TEXT_KEY = /^[[(]?\s*\{\s*"\w+"\s+(?:["\d]|:(?!null|true|false)[a-z])/;
 
-/** Lines out of an array, with its commas; or objects without line breaks between them. */
+/** Detects lines copied from an array with their commas, or objects without line breaks between them. */
 function isParted(text: string): boolean {
   return /^.*\},\s*\n/.test(text) || /^\{[^{}]*\}[\s,]*?\{/.test(text.split('\n', 1)[0] ?? '');
 }
 
-/** Is there a JSON object with names in it? */
+/** Matches a JSON object with a named field. */
 const OBJECT = /\{\s*["'][\w:]+["']\s*:/;
 
-/** The same with a map of fields: what is no object then is a table. */
+/** Detects the format given `--map`, with which anything that is not an object is a table. */
 export function formatOf(begin: string, map: ColumnMap | undefined): Format {
   const format = sniffFormat(begin);
   if (map === undefined) return format;
@@ -43,21 +46,21 @@ export function formatOf(begin: string, map: ColumnMap | undefined): Format {
   return format === 'log' && !isJepsens && !OBJECT.test(begin) ? 'csv' : format;
 }
 
-/** The same of a file, whose name may tell. */
+/** Detects the format of a file, also considering its extension. */
 export function formatIn(path: string, begin: string, map: ColumnMap | undefined): Format {
   return /\.[ct]sv(\.gz)?$/.test(path) ? 'csv' : formatOf(begin, map);
 }
 
-/** `"value":{"key":"a","value":1}`, or the key alone. */
+/** Matches a key inside the value, as in `"value":{"key":"a","value":1}`. */
 const KEY_IN_VALUE = /"value"\s*:\s*\{\s*"key"\s*:[^,}]*(?:\}|,\s*"value")/;
 
-/** Does the first object hold a header, or an event with our names? */
+/** Returns whether the first object is a header or an event with the standard field names. */
 export function isOurs(text: string): boolean {
   const names = namesIn(text);
   if (names.includes('hermes')) return true;
   const dated = /"time"\s*:\s*"\d+[-:/ ]/.test(text.slice(0, text.indexOf('}')));
   const ours = ['process', 'type', 'f'].every((name) => names.includes(name));
-  // All processes in one list: that is a data frame.
+  // A list of all processes indicates a data frame.
   if (/^\{[^[{}]*"process"\s*:\s*\[/.test(text)) return false;
   if (KEY_IN_VALUE.test(text.slice(0, text.indexOf('}') + 1))) return false;
   return ours && !dated && !speaksOtherwise(names);

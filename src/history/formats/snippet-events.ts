@@ -1,21 +1,21 @@
 /**
- * Jepsen's events in the middle of something else: an issue, a chat, what a REPL printed. Every map that is an event
- * counts, and every vector as old data of Knossos has them, `[3 :ok :read 1]`; nothing around them does.
+ * Extracts Jepsen events embedded in other text, such as an issue, a chat or REPL output. It accepts event maps and old
+ * Knossos vectors such as `[3 :ok :read 1]`, and ignores everything else.
  */
 import { formAt } from './edn.ts';
 import { ednRecord } from './edn-events.ts';
 import type { NamedFields } from './named-fields.ts';
 import { typeOf } from './words.ts';
 
-/** Where a vector begins that is an event. */
+/** Matches the start of an event vector. */
 const VECTOR = /\[\s*:?[\w.-]+\s+:(?:invoke|ok|fail|info)\s+:/;
 
-/** Is there an event among these lines? */
+/** Returns whether the text contains an event. */
 export function hasSnippet(begin: string): boolean {
   return /\{(?:[^{}]*[\s,])?:type\s+:(?:invoke|ok|fail|info)\b/.test(begin) || VECTOR.test(begin);
 }
 
-/** Takes the events out of a whole text. */
+/** Extracts the events from a whole text. */
 export function readSnippets(text: string, fields: NamedFields): void {
   let [line, counted, events] = [1, 0, 0];
   const begins = new RegExp(`\\{|${VECTOR.source}`, 'g');
@@ -24,7 +24,7 @@ export function readSnippets(text: string, fields: NamedFields): void {
     for (; counted < at; counted++) if (text[counted] === '\n') line++;
     const found = formAt(text, at);
     const record = found && ednRecord(found.form);
-    // Of what is no map the bracket is passed.
+    // If the form is not an event, skip only its opening bracket.
     const end = (record && found?.end) ?? at + 1;
     if (record !== undefined && typeOf(record['type']) !== undefined) {
       fields.record(record, text.slice(at, end), line);
@@ -32,6 +32,6 @@ export function readSnippets(text: string, fields: NamedFields): void {
     }
     begins.lastIndex = end;
   }
-  fields.sink.note(`${events} events were found in the text around them`);
+  fields.sink.note(`${events} events were extracted from the surrounding text`);
   fields.finish();
 }

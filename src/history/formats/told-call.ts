@@ -1,6 +1,6 @@
 /**
- * Operations told as calls, with what they were given and what came back in one text: `get('x') -> 'y'`, as Porcupine
- * draws them, `SET x 1`; or in one list: `["write", "x", 1]`.
+ * Parses operations written as calls, with their arguments and result in one value: `get('x') -> 'y'` as in Porcupine's
+ * visualization, `SET x 1`, or `["write", "x", 1]`.
  */
 import type { Columns } from './fields.ts';
 import { parsePrinted, wordValue } from './printed.ts';
@@ -11,17 +11,17 @@ export interface ToldCall {
   readonly key?: unknown;
   readonly value?: unknown;
   readonly result?: unknown;
-  /** Nobody knows what became of it. */
+  /** Set if the operation is indeterminate. */
   readonly type?: 'info';
 }
 
 const CALL = /^([A-Za-z][\w-]*)\((.*)\)(?:\s*(?:->|=>|=|:)\s*(.*))?$/s;
 const COMMAND = /^([A-Za-z]+)((?:\s+\S+)+)$/;
-/** These are given a key, and nothing else. */
+/** The operations whose only argument is a key. */
 const OF_KEY = /^(?:get|read|del|delete|incr|decr|inc|dec)$/;
 const COMMANDS = /^(?:set|del|incr|incrby|decr|decrby)$/;
 
-/** Undefined: it is no call, but a name. */
+/** Parses a call, or returns undefined if the value is just a name. */
 export function callIn(told: unknown): ToldCall | undefined {
   if (Array.isArray(told)) {
     const [name, ...given] = told as readonly unknown[];
@@ -37,7 +37,7 @@ export function callIn(told: unknown): ToldCall | undefined {
     : undefined;
 }
 
-/** The cells of a row with those that a call tells behind them, and where all stand. */
+/** Appends the parts of a call to a row's cells, and returns the extended columns and cells. */
 export function withCall(
   columns: Columns,
   cells: readonly unknown[],
@@ -47,7 +47,7 @@ export function withCall(
   return [{ ...columns, ...Object.fromEntries(places) }, [...cells, ...Object.values(call)]];
 }
 
-/** By how many there are: a key and a value, or the only one of both. */
+/** Interprets the arguments by their number, as a key and a value or as just one of them. */
 export function callOf(name: string, given: readonly unknown[]): ToldCall {
   const f = name.toLowerCase();
   const [first, second] = given;

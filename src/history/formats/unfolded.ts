@@ -1,6 +1,6 @@
 /**
- * Fields of JSON that hold more than one thing, as fields of their own: what was asked for and what came back, who did
- * it, and clocks of two numbers.
+ * Flattens nested JSON fields, such as requests, responses, client objects and two-part timestamps, into separate
+ * fields.
  */
 import { exactNumber } from '../exact-numbers.ts';
 import { fieldsIn } from './fields.ts';
@@ -12,35 +12,38 @@ export function isObject(x: unknown): x is Json {
   return typeof x === 'object' && x !== null && !Array.isArray(x);
 }
 
-/** What was asked and answered may be an object of its own: `"input":{"op":"write",…}` becomes `input.op`. */
+/** A request or response may be a nested object, so `"input":{"op":"write",…}` becomes `input.op`. */
 const ASKED = /^(input|request|args|operation|op)$/i;
 const ANSWERED = /^(output|response|result|ret|res|reply|answer)$/i;
 
-/** Keys and values may be objects, unless these are in them: they tell what was done, or came back. */
+/** Keys and values may be objects. They are flattened only if they contain one of the `EVENT_FIELDS`. */
 const VALUE =
   /^(?:k|key|object|v|val|value|old|new|expected|from|to|arg|argument|body|payload|data)$/i;
 const SAID = ['op', 'f', 'ok', 'value'];
 const TYPED = /^(?:\$\w+|(?:int|double|string|bool)Value)$/;
 const NUMBER = /^(?:\$number|int|double)/;
-/** What a tracer was told beside the name of a span. */
+/** Matches the fields in which tracers store the attributes of a span. */
 export const LABELS = /^(?:tags|attributes|labels)$/i;
 
-/** Who did it, by id and more: `"client":{"id":3,"host":"a"}`. */
+/** Matches a client that is given as an object, such as `"client":{"id":3,"host":"a"}`. */
 const WHO = /^(client|process|worker|thread|session)$/i;
 
-/** What kind of event it is may stand around both: `"event":{"Invoke":{"Write":5}}`. */
+/** The event type may wrap the operation, as in `"event":{"Invoke":{"Write":5}}`. */
 const EVENT = /^(event|type|kind|entry)$/i;
 
 type Entries = [string, unknown][];
 
-/** The event with such fields taken apart. */
+/** Returns the event with its nested fields flattened. */
 export function unfolded(event: Json): Json {
   const entries = Object.entries(event);
   if (!entries.some(([name, x]) => isObject(x) || LABELS.test(name))) return event;
   return Object.fromEntries(entries.flatMap(([name, x]) => unfold(name, x)));
 }
 
-/** A value without its type, as in `{"$numberLong":"5"}` of MongoDB and `{"intValue":"5"}` of traces; others as they are. */
+/**
+ * Unwraps a typed value such as MongoDB's `{"$numberLong":"5"}` or a trace's `{"intValue":"5"}`. Other values are
+ * unchanged.
+ */
 export function untyped(x: unknown): unknown {
   if (!isObject(x)) return x;
   const [only, ...others] = Object.entries(x);
@@ -49,7 +52,7 @@ export function untyped(x: unknown): unknown {
   return NUMBER.test(type) ? exactNumber(String(value)) : untyped(value);
 }
 
-/** Labels of traces, as `[{"key":"op","value":"read"}]`; others as they are. */
+/** Converts trace attributes such as `[{"key":"op","value":"read"}]` to an object. Other values are unchanged. */
 function labelled(x: unknown): unknown {
   const isLabel = (one: unknown): one is Json => isObject(one) && 'key' in one && 'value' in one;
   if (!Array.isArray(x) || x.length === 0 || !x.every(isLabel)) return x;
@@ -69,12 +72,12 @@ function unfold(name: string, told: unknown): Entries {
     return [['type', type], ...unfold(typeOf(type) === 'invoke' ? 'op' : 'result', given)];
   const time = clock(x);
   if (time !== undefined) return [[name, time]];
-  // What is no value may hold the event itself.
+  // An object that is not a value may contain the event itself.
   const tells = SAID.some((said) => said in x) || Object.keys(x).join() === 'key';
   return VALUE.test(name) && !tells ? [[name, x]] : inside(name, x);
 }
 
-/** A time as Rust, Java and Protocol Buffers write it, as seconds: `{"secs":5,"nanos":30}`. */
+/** Converts a Rust, Java or Protocol Buffers time such as `{"secs":5,"nanos":30}` to seconds. */
 function clock(x: Json): string | undefined {
   const [seconds, nanos, ...others] = Object.entries(x);
   if (seconds === undefined || nanos === undefined || others.length > 0) return undefined;
@@ -83,14 +86,14 @@ function clock(x: Json): string | undefined {
     : undefined;
 }
 
-/** Rust has the name of what is done around what it was given: `"op":{"Write":5}`. */
+/** Flattens a request. Rust wraps the arguments in the operation's name, as in `"op":{"Write":5}`. */
 function askedOf(name: string, x: Json): Entries {
   const [only, given] = variantOf(x) ?? [];
   if (only === undefined) return inside(name, x);
   return [[name, only], ...inside(name, isObject(given) ? given : { value: given })];
 }
 
-/** And so around answers: `{"Ok":{"Value":5}}`, `{"Err":"timeout"}`. */
+/** Flattens a response, including Rust results such as `{"Ok":{"Value":5}}` and `{"Err":"timeout"}`. */
 function answerOf(name: string, x: Json): Entries {
   const [only, given] = variantOf(x) ?? [];
   if (only === undefined) return inside(name, x);

@@ -1,4 +1,4 @@
-/** The words that tools have for what became of an operation, and for operations. */
+/** The vocabulary that other tools use for event types and operations. */
 import type { EventType } from '../event.ts';
 
 const TYPES: Readonly<Record<EventType, string>> = {
@@ -14,8 +14,8 @@ const TYPE_OF: ReadonlyMap<string, EventType> = new Map(
 );
 
 /**
- * What became of it, by any of its words, or as HTTP numbers it; undefined: it is none. `isTruth`: 1 and 0 say whether
- * it succeeded.
+ * Converts a word or HTTP status code to an event type, or returns undefined if it is neither. `isBoolean` means that 1
+ * and 0 stand for success and failure.
  */
 export function outcomeOf(word: unknown, isTruth = false): EventType | undefined {
   const code = /^\d{3}$/.test(String(word)) ? Number(word) : 0;
@@ -25,28 +25,28 @@ export function outcomeOf(word: unknown, isTruth = false): EventType | undefined
   return code === 408 || code >= 500 ? 'info' : 'fail';
 }
 
-/** The colon of a keyword, `Type.INVOKE` as Python prints it, and `write_ok`. */
+/** Matches the prefixes to strip from `:ok`, Python's `Type.INVOKE` and `write_ok`. */
 const AROUND = /^:|^\w+(?:\.|::)(?=\w+$)|^(?!not)\w+_(?=ok$)/i;
 
-/** What kind of event it is, by any of its words; undefined: it is none. */
+/** Converts a word to an event type, or returns undefined if it is not one. */
 export function typeOf(word: unknown): EventType | undefined {
   if (typeof word !== 'string') return undefined;
   return TYPE_OF.get(word) ?? TYPE_OF.get(word.trim().replace(AROUND, '').toLowerCase());
 }
 
-/** Names of operations that every model means alike. */
+/** The standard operation names, which mean the same in every model. */
 const NAMES = new Set([
   ...['read', 'write', 'cas', 'add', 'getset', 'append', 'delete', 'txn', 'remove', 'contains'],
   ...['enqueue', 'dequeue', 'drain', 'push', 'pop', 'acquire', 'release', 'get', 'put'],
   ...['transfer', 'generate', 'broadcast'],
 ]);
 
-/** Is it the name of an operation that every model means alike? */
+/** Returns whether the word is a standard operation name. */
 export function isOperation(word: string): boolean {
   return NAMES.has(word);
 }
 
-/** A name without blanks and capitals around a known one; others stay as they are, since a model of the user's may know them. */
+/** Trims and lowercases a standard operation name. Other names are unchanged, because a custom model may use them. */
 export function nameOf(word: string): string {
   if (NAMES.has(word)) return word;
   const bare = word.trim().toLowerCase();

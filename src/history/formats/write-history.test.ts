@@ -29,7 +29,7 @@ const TXN = `{"hermes":1}
 const again = (history: History, format: WrittenFormat): History =>
   splitKeys(parseHistory([...writtenHistory(history, format)].join('')).history, 'auto').history;
 
-test.each(FORMATS)('%s: what was written is read again', (format) => {
+test.each(FORMATS)('%s: round-trips a history', (format) => {
   for (const text of [JSONL, TXN]) {
     const { history } = parseHistory(text);
     expect(again(history, format).events).toEqual(history.events);
@@ -43,7 +43,7 @@ const FAULTS = `{"hermes":1}
 {"index":3,"process":"final","type":"ok","f":"peek","key":1,"node":"n1","value":5,"time":4}
 `;
 
-test.each(FORMATS)('%s keeps the faults, in their places', (format) => {
+test.each(FORMATS)('%s preserves faults and their positions', (format) => {
   const { history } = parseHistory(FAULTS);
   const { events, nemesis, final } = again(history, format);
   expect(nemesis).toEqual(history.nemesis);
@@ -51,7 +51,7 @@ test.each(FORMATS)('%s keeps the faults, in their places', (format) => {
   if (format === 'jsonl') expect(final).toEqual(history.final);
 });
 
-test('as the other tools want it', () => {
+test('matches the formats that the other tools expect', () => {
   const { history } = parseHistory(TXN);
   expect([...writtenHistory(history, 'edn')][0]).toBe(
     '{:process 0, :type :invoke, :f :txn, :value [[:append 5 1] [:r 6 nil]], :time 1, :index 0}\n',
@@ -60,7 +60,7 @@ test('as the other tools want it', () => {
   expect([...writtenHistory({ ...history, events: [] }, 'elle')].join('')).toBe('[]\n');
 });
 
-test('operations on one key that are judged as transactions are written as transactions', () => {
+test('writes single-key operations of a transactional history as transactions', () => {
   const { history } = parseHistory(`{"hermes":1,"model":"list-append"}
 {"index":0,"process":0,"type":"invoke","f":"append","key":5,"value":1,"time":1}
 {"index":1,"process":0,"type":"ok","f":"append","key":5,"value":1,"time":2,"result":1}
@@ -81,12 +81,12 @@ test('operations on one key that are judged as transactions are written as trans
   expect(events.map(({ f }) => f)).toEqual(['txn', 'txn', 'txn', 'txn']);
 });
 
-describe.skipIf(!existsSync(manifest))(`corpus of histories (none at ${corpus} otherwise)`, () => {
-  test('each history is the same after a way through all formats', async () => {
+describe.skipIf(!existsSync(manifest))(`history corpus (skipped if ${corpus} is missing)`, () => {
+  test('round-trips every history through all formats', async () => {
     let seen = 0;
     for (const { file, events } of entries().filter((entry) => entry.events <= 400)) {
       const read = await readHistory(join(corpus, file)).catch((error: unknown) => error);
-      // A public one has two operations of one process open at once, and is refused.
+      // One public history has two open operations in one process and is rejected.
       if (read instanceof UserError) continue;
       const { history } = splitKeys((read as ReadHistory).history, 'auto');
       expect(history.events.length + history.nemesis.length).toBe(events);

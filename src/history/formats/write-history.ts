@@ -1,7 +1,7 @@
 /**
- * Histories in other forms: our JSON lines, Jepsen's EDN (one map a line), elle-cli's JSON (one array).
- * Events of clients and faults; keys go into the values (`[key value]`) where the other tool has no field for
- * them. What replicas held at the end is told as deeds of the nemesis, which other tools pass over.
+ * Serializes histories as hermes JSON Lines, Jepsen EDN (one map per line) or elle-cli JSON (one array). Keys become
+ * `[key value]` tuples in formats without a key field. Final replica samples are written as nemesis events, which other
+ * tools ignore.
  */
 import type { Value } from '../../base/operation.ts';
 import type { FinalSample, History, HistoryEvent, NemesisEvent } from '../event.ts';
@@ -10,7 +10,7 @@ import { edn, keyword } from './write-edn.ts';
 export const FORMATS = ['jsonl', 'edn', 'elle'] as const;
 export type WrittenFormat = (typeof FORMATS)[number];
 
-/** The text of the history, piece by piece. */
+/** Yields the serialized history in chunks. */
 export function* writtenHistory(given: History, format: WrittenFormat): Iterable<string> {
   const history = format === 'jsonl' ? given : withTransactions(given);
   const { header, events, nemesis, final = [] } = history;
@@ -36,7 +36,7 @@ export function* writtenHistory(given: History, format: WrittenFormat): Iterable
   }
 }
 
-/** Operations on one key, where they were recorded to be judged as transactions: others know only those. */
+/** Converts the single-key operations of a transactional history to transactions, which is what other tools expect. */
 function withTransactions(history: History): History {
   const { model } = history.header;
   if (model !== 'list-append' && model !== 'rw-register') return history;
@@ -52,14 +52,14 @@ function asTransaction({ key, ...event }: HistoryEvent): HistoryEvent {
     : { ...event, f: 'txn', value: [[f, key, event.value]] };
 }
 
-/** The reader knows it by its name. */
+/** Converts a final sample to a nemesis event. The reader recognizes it by its `f`. */
 function asDeed({ index, time, f, process: _, ...value }: FinalSample): NemesisEvent {
   return { index, time, f, process: 'nemesis', type: 'info', value } as unknown as NemesisEvent;
 }
 
 type Numbered = HistoryEvent | NemesisEvent | FinalSample;
 
-/** Both in the order of their numbers. */
+/** Merges two sequences by event index. */
 function* merged<A extends Numbered, B extends Numbered>(
   some: Iterable<A>,
   others: Iterable<B>,
@@ -78,8 +78,8 @@ function isFault(event: HistoryEvent | NemesisEvent): event is NemesisEvent {
 }
 
 /**
- * The fields as others name them; what is undefined is left out. The key goes into the value if the history has keys,
- * but for transactions: each of their operations names its own.
+ * Returns the fields under the names that other tools use. The key moves into the value, except in transactions, whose
+ * micro-operations name their own keys.
  */
 function fieldsOf(event: HistoryEvent, keyed: boolean) {
   const { index, type, process, f, key = null, value, time, node, final } = event;

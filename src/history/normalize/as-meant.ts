@@ -1,4 +1,4 @@
-/** A history that was read, with keys and values in the one form in which they are judged and converted. */
+/** Normalizes the keys and values of a parsed history to the form in which it is checked and converted. */
 import type { History } from '../event.ts';
 import type { ReadHistory } from '../history-parser.ts';
 import { type Independent, splitKeys, withoutVersions } from '../independent.ts';
@@ -11,32 +11,35 @@ import { withMapsAsTransactions, withMicroNames, withoutOuterKeys } from './txn-
 import { withStepsJoined } from './txn-steps.ts';
 
 interface Asked {
-  /** Default: no where a header of ours stands, else auto. */
+  /** Defaults to `no` if the history has a hermes header, and to `auto` otherwise. */
   readonly independent?: Independent | undefined;
-  /** The model that was named. */
+  /** The model that the user specified. */
   readonly model?: string | undefined;
-  /** The initial values that were named, in any form. */
+  /** The initial values that the user specified, in any form. */
   readonly initial?: unknown;
-  /** Code of the user's judges it: a model, which knows where answers stand, or a checker. Both know their values. */
+  /**
+   * The kind of custom code that checks the history. Custom code receives the values unchanged, and a custom model also
+   * knows which field holds a result.
+   */
   readonly own?: 'model' | 'checker' | undefined;
 }
 
 export interface Meant {
   readonly history: History;
-  /** Were there keys in the values? */
+  /** Whether the values contained keys. */
   readonly split: boolean;
-  /** What a read of nil says. */
+  /** The meaning of a read that returns nil. */
   readonly nilRead: 'any' | 'unset';
   readonly notes: readonly string[];
 }
 
-/** What a step made of a history, and a sentence on it. */
+/** The result of one normalization step, with a note that describes it. */
 interface Changed {
   readonly history: History;
   readonly note?: string;
 }
 
-/** Throws a `UserError` where keys are asked for that are not there. */
+/** Normalizes a history. Throws a `UserError` if `independent` is `yes` and the values contain no keys. */
 export function asMeant(
   read: ReadHistory,
   { independent, model, initial, own }: Asked = {},
@@ -65,7 +68,9 @@ export function asMeant(
   take({ history: keyed.history, ...(keyed.inDoubt === true && { note: PAIRS }) });
   if (isOpen) refuseSetsByName(history);
   const plain = foreign ? withoutVersions(history) : undefined;
-  take(plain && { history: plain, note: 'values are [version value]: versions are not judged' });
+  take(
+    plain && { history: plain, note: 'values are [version value]: the versions are not checked' },
+  );
   const absent = isOpen ? withoutAbsenceWords(history, JSON.stringify(initial)) : undefined;
   take(absent);
   if (absent?.isOnlyWay === true) nilRead = 'unset';
@@ -74,4 +79,4 @@ export function asMeant(
 }
 
 const PAIRS =
-  'values of two parts are judged as one each; --independent yes if they are [key value]';
+  'each pair is checked as one value; use --independent yes if the pairs are [key value]';

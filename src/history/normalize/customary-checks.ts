@@ -1,13 +1,16 @@
 /**
- * Workloads of Jepsen and Maelstrom that have a check of their own, by what only they have: accounts with transfers,
- * ids that are generated, echoes, queues that are drained, `broadcast`, and reads marked as final, which come after the network has recovered. The
- * sets and counters of Maelstrom need only converge, so no linearizability is asked of them.
+ * Recognizes the Jepsen and Maelstrom workloads that have a dedicated checker by their characteristic operations:
+ * transfers, generated ids, echoes, drained queues, `broadcast`, and final reads, which follow the recovery of the
+ * network. Maelstrom's sets and counters only have to converge, so they are not checked for linearizability.
  */
 import { plural } from '../../base/figures.ts';
 import type { Value } from '../../base/operation.ts';
 import type { History, HistoryEvent } from '../event.ts';
 
-/** The history with our names, and the check that its tool makes; others are as they were. */
+/**
+ * Selects the checker that the original tool would use, and renames the operations for it. Other histories are returned
+ * unchanged.
+ */
 export function withCustomaryCheck(history: History): {
   history: History;
   notes: readonly string[];
@@ -15,20 +18,20 @@ export function withCustomaryCheck(history: History): {
   const { events } = history;
   const check = checkFor(events);
   if (check === undefined) return { history, notes: [] };
-  const note = `judged by ${check}, as Jepsen or Maelstrom does (by its operations; --model or --checker for another)`;
+  const note = `checked with ${check}, as in Jepsen or Maelstrom (inferred from the operations; override with --model or --checker)`;
   const header = { ...history.header, checks: [check] };
   if (check !== 'set-full') return { history: { ...history, header }, notes: [note] };
   let doubled = 0;
   const plain = events.map((event): HistoryEvent => {
     if (event.f === 'broadcast') return { ...event, f: 'add' };
     if (event.f !== 'read' || event.type !== 'ok') return event;
-    // Some languages write an empty list as null.
+    // Some languages serialize an empty list as null.
     const elements = event.value === null ? [] : event.value;
     const value = Array.isArray(elements) ? once(elements as readonly Value[]) : elements;
     if (Array.isArray(elements) && (value as readonly Value[]).length < elements.length) doubled++;
     return { ...event, value };
   });
-  const twice = `${plural(doubled, 'read')} ${doubled === 1 ? 'shows' : 'show'} an element twice, which Maelstrom lets pass`;
+  const twice = `${plural(doubled, 'read')} ${doubled === 1 ? 'contains' : 'contain'} a duplicate element, which Maelstrom allows`;
   return {
     history: { ...history, header, events: plain },
     notes: doubled > 0 ? [note, twice] : [note],
@@ -49,7 +52,7 @@ function checkFor(events: readonly HistoryEvent[]): string | undefined {
   return typeof final.value === 'number' ? 'pn-counter' : 'set-full';
 }
 
-/** Accounts with what is on them. */
+/** Returns whether the value is a list of accounts with their balances. */
 function isBalances(value: Value): boolean {
   return (
     Array.isArray(value) &&

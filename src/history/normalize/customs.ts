@@ -1,6 +1,6 @@
 /**
- * What other tools leave out of their events, or say in another way, put as our own histories have it. Histories
- * with a header of ours need nothing of it.
+ * Fills in the fields that other tools omit from their events, and translates their conventions to the hermes format.
+ * Histories with a hermes header do not need this.
  */
 import { plural } from '../../base/figures.ts';
 import type { Value } from '../../base/operation.ts';
@@ -11,34 +11,34 @@ import { contradicts } from '../written.ts';
 
 type Json = Record<string, unknown>;
 
-/** An event that waits, with the place where it stands. */
+/** A deferred event and its position in the input. */
 export interface Held {
   readonly json: Json;
   readonly text: string;
   readonly line: number;
 }
 
-/** Takes the events one by one, before they are looked at. */
+/** Normalizes events one at a time, before they are validated. */
 export class Customs {
   readonly #timedOutIs: TimedOut;
   #timedOut = 0;
-  /** Completions, as long as there was no invocation. */
+  /** The completions that precede the first invocation. */
   #lone: Held[] = [];
   readonly #clients = new Clients();
   #invoked = false;
 
-  /** `timedOut`: what a failure by time-out says. */
+  /** `timedOut` specifies how to interpret a failure that reports a timeout. */
   constructor(timedOut: TimedOut) {
     this.#timedOutIs = timedOut;
   }
 
-  /** Puts an event right where it stands. False: it is kept back, for `rest`. */
+  /** Normalizes an event in place. Returns false if the event is deferred until `deferredEvents` is called. */
   takes(json: Json, text: string, line: number): boolean {
     for (const field of NUMBERS) {
       const text = json[field];
-      // A process may be called 1.2.
+      // A process name such as 1.2 is not a number.
       if (field === 'process' && typeof text === 'string' && /\D/.test(text)) continue;
-      // A double does not hold longer times: they count from the first one.
+      // Longer timestamps do not fit in a double, so they are later made relative to the first one.
       if (typeof text === 'string' && !(field === 'time' && text.length > 15))
         json[field] = numberIn(text) ?? text;
     }
@@ -49,7 +49,7 @@ export class Customs {
     json['value'] = withCasPair(json)['value'];
     if (isMicros(json['value'])) {
       json['value'] = json['value'].map(([f, ...rest]) => [MICROS[f as string], ...rest]);
-      // Jepsen's transactions may bear any name.
+      // In Jepsen, a transaction can have any `f`.
       if (PLAIN.has(json['f'])) json['f'] = 'txn';
     } else if (json['f'] === undefined && json['type'] === 'invoke' && isTriples(json['value']))
       json['f'] = 'txn';
@@ -70,14 +70,14 @@ export class Customs {
     return true;
   }
 
-  /** The first completion that was kept back although there are invocations. */
+  /** The first deferred completion, if the history turned out to contain invocations. */
   get odd(): Held | undefined {
     return this.#invoked ? this.#lone[0] : undefined;
   }
 
   /**
-   * What was kept back: transactions of which only the ends are known, all of them open at once, since nothing
-   * says when they began.
+   * Yields the deferred transactions, of which only the completions were recorded. They are all treated as concurrent,
+   * because their invocation times are unknown.
    */
   *rest(): Iterable<Held> {
     for (const [process, { json, text, line }] of this.#lone.entries())
@@ -94,16 +94,18 @@ export class Customs {
     const notes: string[] = [];
     if (this.#timedOut > 0) notes.push(timedOutNote(this.#timedOut, this.#timedOutIs));
     if (this.#clients.some)
-      notes.push('no process is named: whose a completion is was told from its operation');
+      notes.push(
+        'the events have no process: completions were matched to invocations by their operations',
+      );
     if (this.#lone.length > 0)
       notes.push(
-        `${plural(this.#lone.length, 'transaction')} without invocations: nothing is known of their order in time, nor of the order within a process`,
+        `${plural(this.#lone.length, 'transaction')} without invocations: the real-time order and the process order are unknown`,
       );
     return notes;
   }
 }
 
-/** Whose operations are where no process is named: an end belongs to the one operation that it fits. */
+/** Assigns processes to events that have none. A completion belongs to the only pending operation that it matches. */
 class Clients {
   readonly #open: (Json | undefined)[] = [];
 
@@ -111,7 +113,7 @@ class Clients {
     return this.#open.length > 0;
   }
 
-  /** Undefined: it fits several, or none. */
+  /** Returns `undefined` if the event matches several pending operations or none. */
   of(json: Json): number | undefined {
     if (json['type'] === 'invoke') {
       const free = this.#open.findIndex((open) => open === undefined);
@@ -136,7 +138,7 @@ function fits(asked: Json | undefined, end: Json): boolean {
   );
 }
 
-/** Is it a list of micro-operations: `[["append", key, element], ["r", key, null], …]`? */
+/** Returns whether the value is a list of micro-operations: `[["append", key, element], ["r", key, null], …]`. */
 export function isMicros(value: unknown): value is readonly (readonly Value[])[] {
   return (
     Array.isArray(value) &&
@@ -148,23 +150,23 @@ export function isMicros(value: unknown): value is readonly (readonly Value[])[]
   );
 }
 
-/** May they be micro-operations of other names? */
+/** Returns whether the value may be a list of micro-operations with unrecognized names. */
 function isTriples(value: unknown): boolean {
   return Array.isArray(value) && value.every((micro) => Array.isArray(micro) && micro.length === 3);
 }
 
-/** Fields that other languages may write as text, like every number. */
+/** Numeric fields, which some serializers write as strings. */
 const NUMBERS = ['process', 'time', 'index'] as const;
 
-/** Names that say nothing where the value is a transaction. */
+/** Operation names that are ignored if the value is a transaction. */
 const PLAIN = new Set<unknown>([undefined, null, 'read', 'write']);
-/** By what others call them. */
+/** Maps the names that other tools use to the names of micro-operations. */
 const MICROS: Readonly<Record<string, Value>> = {
   ...{ r: 'r', w: 'w', append: 'append' },
   ...{ read: 'r', write: 'w' },
 };
 
-/** A transaction without what its reads saw. */
+/** Returns a transaction without the results of its reads. */
 function asked(value: unknown): Value {
   return (value as readonly (readonly Value[])[]).map((micro) =>
     micro[0] === 'r' ? [micro[0], micro[1] ?? null, null] : micro,
@@ -175,8 +177,8 @@ const OLD = /^(?:from|old|expect|expected|compare|previous|current)$/;
 const NEW = /^(?:to|new|update|updated|desired|value|replacement)$/;
 
 /**
- * The event with both values of a compare-and-set in a list where they have names, as in `{"from":1,"to":2}` and
- * `{:old 1 :new 2}`; others as they are.
+ * Converts the named values of a compare-and-set, as in `{"from":1,"to":2}` or `{:old 1 :new 2}`, to a pair. Other
+ * events are returned unchanged.
  */
 export function withCasPair(event: Record<string, unknown>): Record<string, unknown> {
   const { f, value } = event;
@@ -188,7 +190,7 @@ export function withCasPair(event: Record<string, unknown>): Record<string, unkn
   return pair === undefined ? event : { ...event, value: pair };
 }
 
-/** Old and new value by their names. Maps are lists of pairs where they come from EDN. */
+/** Finds the old and the new value by name. A map that was parsed from EDN is a list of pairs. */
 export function casPair(x: unknown): readonly [unknown, unknown] | undefined {
   if (typeof x !== 'object' || x === null) return undefined;
   const entries = (Array.isArray(x) ? x : Object.entries(x)) as [unknown, unknown][];

@@ -1,4 +1,7 @@
-/** Keys that stand in the values in another way than Jepsen's `[key value]`. Only all invocations together tell. */
+/**
+ * Recognizes keys that are embedded in values in a form other than Jepsen's `[key value]`. The form can be determined
+ * only from all invocations together.
+ */
 import type { Value } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import { casPair } from './customs.ts';
@@ -10,8 +13,8 @@ import { itemsOf } from '../written.ts';
 export type Pair = readonly [Value, Value];
 
 /**
- * The history with `[key value]` where operations name them (`{:key "a" :value 1}`), or where writes hold both and reads
- * ask with the key alone. Undefined: neither is so.
+ * Converts values to `[key value]` if operations use named fields (`{:key "a" :value 1}`), or if writes have a key and
+ * a value while reads have only a key. Returns `undefined` if neither applies.
  */
 export function withKeyPairs(history: History): { readonly history: History } | undefined {
   const asked = history.events.filter(({ type }) => type === 'invoke');
@@ -29,12 +32,15 @@ export function withKeyPairs(history: History): { readonly history: History } | 
   });
 }
 
-/** Operations that need nothing but a key. */
+/** Returns whether the operation takes only a key. */
 function isBare(f: string): boolean {
   return ['read', 'delete'].includes(meaningOf(f));
 }
 
-/** Do writes hold a key and more, and does each read ask with one value, some with a key that is written? */
+/**
+ * Returns whether all writes have a key and further arguments, all reads have one argument, and some read names a key
+ * that is written.
+ */
 function asksWithKeys(asked: readonly HistoryEvent[]): boolean {
   const [written, wanted] = [new Set<Value | undefined>(), new Set<Value | undefined>()];
   for (const { f, value } of asked) {
@@ -47,7 +53,7 @@ function asksWithKeys(asked: readonly HistoryEvent[]): boolean {
   return writes && [...wanted].some((key) => written.has(key));
 }
 
-/** Of `"a"` and `["a"]`. */
+/** Extracts the key from `"a"` or `["a"]`. */
 function keyAlone(value: Value): number | string | undefined {
   const [key, ...more] = Array.isArray(value) ? (value as readonly Value[]) : [value];
   return more.length === 0 && (typeof key === 'string' || typeof key === 'number')
@@ -58,7 +64,7 @@ function keyAlone(value: Value): number | string | undefined {
 const KEY = /^(?:k|key)$/i;
 const VALUE = /^(?:v|val|value)$/i;
 
-/** Key and value of a map that has nothing else; the value of a cas may be two fields. */
+/** Returns the key and the value of a map that has no other fields. The value of a cas may consist of two fields. */
 function namedPair({ value }: HistoryEvent): Pair | undefined {
   const fields = fieldsOf(value) ?? [];
   const key = fields.find(([name]) => typeof name === 'string' && KEY.test(name));
@@ -71,7 +77,7 @@ function namedPair({ value }: HistoryEvent): Pair | undefined {
   return both && [key[1], both as Pair];
 }
 
-/** Throws a `UserError` where single elements are added and a read shows a map of sets, as one for each node. */
+/** Throws a `UserError` if single elements are added but a read returns a map of sets, such as one set per node. */
 export function refuseSetsByName({ events }: History): void {
   const isByName = ({ f, type, value }: HistoryEvent): boolean =>
     f === 'read' &&
@@ -82,18 +88,21 @@ export function refuseSetsByName({ events }: History): void {
   const read = events.every(isOfSet) ? events.find(isByName) : undefined;
   if (read === undefined || events.every(({ f }) => f === 'read')) return;
   throw new UserError(
-    `the read of event ${read.index} shows a map of sets, but single elements are added.`,
-    'If each is the set of a node, record a read for each; else give a model of yours: --model ./mine.ts.',
+    `the read at event ${read.index} returned a map of sets, but the history adds single elements.`,
+    'If each set belongs to one node, record one read per node. Otherwise, specify a custom model: --model ./mine.ts.',
   );
 }
 
-/** The fields of a map, which is a list of pairs here; undefined: it is none, or empty. */
+/**
+ * Returns the fields of a map, which is represented as a list of pairs, or `undefined` if the value is not a nonempty
+ * map.
+ */
 export function fieldsOf(value: Value): readonly Pair[] | undefined {
   const list = itemsOf(value);
   return list.length > 0 && list.every(isNamed) ? (list as readonly Pair[]) : undefined;
 }
 
-/** Is it a name or key with one value? */
+/** Returns whether the value is a pair of a name or key and one value. */
 export function isNamed(value: Value): value is Pair {
   const pair = asPair(value);
   return pair !== undefined && !Array.isArray(pair[0]);

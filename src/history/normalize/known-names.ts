@@ -1,4 +1,4 @@
-/** Operations of a register by the names that clients of stores have for them. */
+/** Maps the operation names that database clients use to the names that the models use. */
 import type { Value } from '../../base/operation.ts';
 import type { History, HistoryEvent } from '../event.ts';
 import { RESULT_NAMES } from '../formats/fields.ts';
@@ -6,7 +6,7 @@ import { isOutcome } from '../formats/row-record.ts';
 import { isOperation, typeOf } from '../formats/words.ts';
 import { isValue } from '../history-parser.ts';
 
-/** Without capitals and marks between words. */
+/** The keys are in lowercase and have no word separators. */
 const MEANT: Readonly<Record<string, string>> = {
   ...{ r: 'read', get: 'read', load: 'read', fetch: 'read', select: 'read' },
   ...{ w: 'write', set: 'write', put: 'write', post: 'write', update: 'write', store: 'write' },
@@ -15,18 +15,18 @@ const MEANT: Readonly<Record<string, string>> = {
   ...{ getandset: 'getset', swap: 'getset', exchange: 'getset' },
   ...{ offer: 'enqueue', enq: 'enqueue', poll: 'dequeue', deq: 'dequeue' },
 };
-/** `Op.WRITE`, as Python prints what it enumerates. */
+/** Matches the prefix of an enum member, such as Python's `Op.WRITE`. */
 const KIND = /^\w*(?:op|type|kind|action|command|method)(?:\.|::)/;
-/** Asked with nothing, whatever a program prints beside the question. */
+/** Operations that take no argument, whatever a program logs with the invocation. */
 const ASKING = new Set(['read', 'dequeue']);
 
-/** Counters go up or down by one, if nothing else is said. */
+/** The default increment of each counter operation. */
 const STEPS: Readonly<Record<string, number>> = {
   ...{ inc: 1, incr: 1, incrby: 1, increment: 1, incrementandget: 1, addandget: 1 },
   ...{ dec: -1, decr: -1, decrby: -1, decrement: -1, decrementandget: -1 },
   ...{ getandincrement: 1, getandadd: 1, fetchadd: 1, getanddecrement: -1, fetchsub: -1 },
 };
-/** These answer with what was there before. */
+/** Matches the operations that return the previous value. */
 const BEFORE = /^(?:getand|fetch)/;
 
 function bareName(f: string): string {
@@ -36,20 +36,23 @@ function bareName(f: string): string {
     .replaceAll(/[^a-z]/g, '');
 }
 
-/** What models call an operation of that name; it may be none that they know. */
+/** Returns the canonical name of an operation, which may still be unknown to the models. */
 export function meaningOf(f: string): string {
   const bare = bareName(f);
   if (Object.hasOwn(STEPS, bare)) return 'add';
   return Object.hasOwn(MEANT, bare) ? (MEANT[bare] as string) : bare;
 }
 
-/** Says which of these names stand for others. */
+/** Returns a note that lists the renamed operations. */
 export function namesNote(names: readonly string[]): string {
   const told = names.filter((f) => meaningOf(f) !== f).map((f) => `${f} as ${meaningOf(f)}`);
-  return `operations: ${told.toSorted().join(', ')} (by their names)`;
+  return `operations: ${told.toSorted().join(', ')} (inferred from their names)`;
 }
 
-/** The history with the names that models know, and a sentence on them; undefined: one is none of these. */
+/**
+ * Renames the operations to their canonical names and returns a note about it. Returns `undefined` if a name is
+ * unknown.
+ */
 export function withKnownNames(
   history: History,
   isKnown: (f: string) => boolean,
@@ -67,8 +70,8 @@ export function withKnownNames(
 }
 
 /**
- * The history with `write` for `db/write`, and `read` for `final-read`. Not part of `meaningOf`, since a user's checker
- * may ask for these names. Undefined: there are none.
+ * Shortens `db/write` to `write` and `final-read` to `read`. This is separate from `canonicalName`, because a custom
+ * checker may depend on the original names. Returns `undefined` if there are no such names.
  */
 export function withShortNames(
   history: History,
@@ -83,17 +86,20 @@ export function withShortNames(
   const told = [...short].map(([f, name]) => `${f} as ${name}`).toSorted();
   return {
     history: { ...history, events },
-    note: `operations: ${told.join(', ')} (by their names)`,
+    note: `operations: ${told.join(', ')} (inferred from their names)`,
   };
 }
 
-/** What was found is the value of a question, wherever it stood. */
+/** Moves the result of a read-like operation to `value`, from whichever field holds it. */
 function asked({ result = null, ...event }: HistoryEvent): HistoryEvent {
   const found = event.value ?? (isOutcome(result, null) ? null : result);
   return { ...event, value: event.type === 'invoke' ? null : found };
 }
 
-/** Where no read has a value, what they found may stand in a field as `result`. Undefined: it does not. */
+/**
+ * Takes the results of reads from a field such as `result` if no read has a value. Returns `undefined` if that does not
+ * apply.
+ */
 export function withAnswers(
   history: History,
 ): { readonly history: History; readonly note: string } | undefined {
@@ -112,11 +118,14 @@ export function withAnswers(
   );
   return {
     history: { ...history, events },
-    note: `no read has a value: their field "${name}" is taken as what they found`,
+    note: `no read has a value, so the field "${name}" is used as the result of each read`,
   };
 }
 
-/** What a counter was told, event by event, as what is added; of one that was told nothing a value is the answer. */
+/**
+ * Returns a function that converts each counter event to an `add`. If the invocation has no argument, the value of the
+ * completion is the result.
+ */
 function counting(): (event: HistoryEvent) => Partial<HistoryEvent> {
   const silent = new Set<number | string>();
   return ({ f, type, process, value, result }) => {
@@ -135,8 +144,9 @@ function counting(): (event: HistoryEvent) => Partial<HistoryEvent> {
 }
 
 /**
- * Where reads show all that was written, as in Jepsen's test of comments, writes are additions to a set. Lists with one
- * value each may be that, or how a client tells a single value. Undefined: it is no set, or has its names already.
+ * Treats writes as additions to a set if reads return all written values, as in Jepsen's comments test. Single-element
+ * lists are ambiguous, because a client may wrap a scalar in a list. Returns `undefined` if the object is not a set or
+ * already uses `add`.
  */
 export function withAdditions(
   history: History,
@@ -149,17 +159,18 @@ export function withAdditions(
   if (model === undefined && isShort)
     return {
       history,
-      note: 'reads show lists of one value; --model set if that is all that was written',
+      note: 'reads return single-element lists; use --model set if each list contains all written values',
     };
   const events = history.events.map((event) => ({
     ...event,
     f: event.f === 'write' ? 'add' : event.f,
   }));
-  const note = 'operations: write as add (reads show all that was written; else --model register)';
+  const note =
+    'operations: write as add (reads return all written values; override with --model register)';
   return { history: { ...history, events }, note };
 }
 
-/** Are these writes of single values, and reads that show lists? */
+/** Returns whether all writes have scalar values and all reads return lists. */
 export function showsLists(events: readonly HistoryEvent[]): boolean {
   const shown = answers(events);
   return (
@@ -169,7 +180,7 @@ export function showsLists(events: readonly HistoryEvent[]): boolean {
   );
 }
 
-/** What reads found. */
+/** Returns the results of the reads. */
 function answers(events: readonly HistoryEvent[]): Value[] {
   return events
     .filter(({ f, type, value }) => f === 'read' && type === 'ok' && value !== null)

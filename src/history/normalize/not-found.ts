@@ -1,4 +1,7 @@
-/** Reads that found nothing, and say so in words: `(nil)` as redis-cli prints it, `:not-found`, `undefined`. */
+/**
+ * Recognizes reads that report a missing value with a placeholder string, such as redis-cli's `(nil)`, `:not-found` or
+ * `undefined`.
+ */
 import { plural } from '../../base/figures.ts';
 import type { Value } from '../../base/operation.ts';
 import type { History, HistoryEvent } from '../event.ts';
@@ -7,15 +10,15 @@ import { meaningOf } from './known-names.ts';
 const WORDS =
   /^[(<#]?(?:nil|null|none|undefined|absent|missing|empty|n\/a|-|(?:err|key)?[ _-]?not[ _-]?found|(?:err)?no[ _-]?(?:such[ _-]?)?(?:key|value))[)>]?$/i;
 
-/** Does it say that there was nothing, unless somebody wrote it? */
+/** Returns whether the value denotes absence, provided that it was never written. */
 function isAbsenceWord(value: Value): value is string {
   return typeof value === 'string' && value.length < 20 && WORDS.test(value);
 }
 
 /**
- * The history with nil in the place of such words, where nobody wrote them and `initial`, the initial values as text,
- * does not hold them. `isOnlyWay`: no read was answered with nil before, so each nil says that there was nothing.
- * Undefined: there are none.
+ * Replaces placeholders with nil, unless they were written or occur in `initial`, the initial values as text.
+ * `isOnlyWay` is true if no read returned nil before, in which case every nil denotes absence. Returns `undefined` if
+ * there are no placeholders.
  */
 export function withoutAbsenceWords(
   history: History,
@@ -36,7 +39,7 @@ export function withoutAbsenceWords(
   const shown = [...words].map((word) => JSON.stringify(word)).join(', ');
   return {
     history: { ...history, events },
-    note: `${shown} in ${plural(absent.size, 'answer')} is taken as nil, since nobody wrote it`,
+    note: `${shown} in ${plural(absent.size, 'response')} is treated as nil, because it was never written`,
     isOnlyWay: !history.events.some((event) => event.value === null && isAnswer(event)),
   };
 }

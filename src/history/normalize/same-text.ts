@@ -1,36 +1,39 @@
 /**
- * Values that come back in another form: a client in another language, or a store that knows only strings, reads "624"
- * where 624 was written; databases and file systems return é as two characters where it was one (Unicode's NFD and
- * NFC). Both are one value, and one key.
+ * Canonicalizes values that are read back in a different representation. A client in another language, or a store that
+ * has only strings, returns "624" for 624. Databases and file systems may return é as two code points instead of one
+ * (Unicode NFD and NFC). Both representations count as the same value or key.
  */
 import type { Value } from '../../base/operation.ts';
 import type { History, HistoryEvent } from '../event.ts';
 import { contradicts } from '../written.ts';
 
-/** Text that is a number as it would be printed. */
+/** Parses a string that is the canonical representation of a number. */
 export function numberIn(text: string): number | undefined {
   const number = Number(text);
   return text !== '' && String(number) === text && Number.isFinite(number) ? number : undefined;
 }
 
-/** What the text is in its composed form (NFC); undefined: it is in that form. */
+/** Returns the composed form (NFC) of a string, or `undefined` if it is already in that form. */
 function composedOf(text: string): string | undefined {
   const composed = /[\u0080-\uffff]/.test(text) ? text.normalize() : text;
   return composed === text ? undefined : composed;
 }
 
-/** What a text may stand for; undefined: for itself alone. */
+/** Returns the canonical form of a string, or `undefined` if it is already canonical. */
 export function usualForm(text: string): Value | undefined {
   return numberIn(text) ?? composedOf(text);
 }
 
-/** May texts in the value have been written in another Unicode form than in the rest of the history? */
+/** Returns whether the strings in the value have more than one Unicode normalization form. */
 export function hasOtherForm(value: Value): boolean {
   const text = JSON.stringify(value);
   return text.normalize('NFD') !== text.normalize('NFC');
 }
 
-/** What a success says where it told values in another form, with what was asked for; undefined: it says another thing. */
+/**
+ * Returns the value of an `ok` completion in the representation of its invocation, or `undefined` if the two contradict
+ * each other.
+ */
 export function asAsked(f: string, asked: Value, said: Value): Value | undefined {
   if (contradicts(f, inUsualForm(asked), inUsualForm(said))) return undefined;
   if (f !== 'txn') return asked;
@@ -41,18 +44,18 @@ export function asAsked(f: string, asked: Value, said: Value): Value | undefined
   });
 }
 
-/** The value with numbers in the place of texts that are some, and with letters composed. */
+/** Converts the numeric strings in a value to numbers, and all other strings to NFC. */
 export function inUsualForm(value: Value): Value {
   if (typeof value === 'string') return usualForm(value) ?? value;
   return Array.isArray(value) ? (value as readonly Value[]).map(inUsualForm) : value;
 }
 
-/** Does a value stand there in two forms? */
+/** Returns whether some value occurs in two representations. */
 export function mixesText(values: readonly Value[]): boolean {
   return values.some((value) => typeof value !== 'number') && twinsIn(values, usualForm).size > 0;
 }
 
-/** Texts with another form that stands there too. */
+/** Finds the strings whose canonical form also occurs among the values. */
 function twinsIn(values: readonly Value[], formOf: typeof usualForm): ReadonlyMap<string, Value> {
   const forms = new Map<string, Value>();
   eachPlain(values, (value) => {
@@ -74,8 +77,8 @@ function eachPlain(values: readonly Value[], see: (value: Value) => void): void 
 }
 
 /**
- * The history with one form for each value and key, and notes on what changed. `headed`: it is one of ours, which tell
- * numbers from text.
+ * Gives each value and key a single representation, and returns notes about the changes. `hasHeader` is true for hermes
+ * histories, which distinguish numbers from strings.
  */
 export function inOneForm(
   given: History,
@@ -86,17 +89,20 @@ export function inOneForm(
   const notes = [
     numbers.changed > 0 && numbersNote(numbers.changed),
     changed > 0 &&
-      `in ${eventsText(changed)} a text stands in another Unicode form (é as e and an accent): both are taken as one value, though the store may have changed it`,
+      `in ${eventsText(changed)}, a string has a different Unicode normalization form (é as e and an accent): both forms are treated as one value, although the store may have changed it`,
   ];
   return { history, notes: notes.filter((note) => note !== false) };
 }
 
-/** Of so many events. */
+/** Returns the note about numeric strings in the given number of events. */
 export function numbersNote(events: number): string {
-  return `numbers stand as text in ${eventsText(events)}: "1" and 1 are taken as one value`;
+  return `numbers appear as strings in ${eventsText(events)}: "1" and 1 are treated as one value`;
 }
 
-/** Answers with a function that gives a value of a flag the form that it has in the history: `--init 0` where "0" is read. */
+/**
+ * Returns a function that converts the value of a flag to the representation that the history uses, for example `--init
+ * 0` to "0".
+ */
 export function asIn({ events }: History): (value: Value) => Value {
   const forms = new Map<Value, Value>();
   eachPlain(valuesOf(events), (value) => forms.set(inUsualForm(value), value));
@@ -107,7 +113,7 @@ export function asIn({ events }: History): (value: Value) => Value {
   return formed;
 }
 
-/** Does the text stand in any value of the history? */
+/** Returns whether any value in the history contains the text. */
 export function holds({ events }: History, text: string): boolean {
   let found = false;
   eachPlain(
@@ -121,7 +127,9 @@ function eventsText(n: number): string {
   return `${n} ${n === 1 ? 'event' : 'events'}`;
 }
 
-/** Texts that stand there in their other form too are replaced by it; `changed`: in how many events. */
+/**
+ * Replaces each string with its canonical form if that form also occurs. `changed` is the number of affected events.
+ */
 function replaced(
   history: History,
   formOf: typeof usualForm,

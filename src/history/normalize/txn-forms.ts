@@ -1,4 +1,7 @@
-/** Transactions as others tell them: with other names for micro-operations, behind a key, or as maps of keys. */
+/**
+ * Normalizes the transaction formats of other tools: other names for micro-operations, transactions under an outer key,
+ * and maps of keys.
+ */
 import type { Value } from '../../base/operation.ts';
 import type { History, HistoryEvent } from '../event.ts';
 import { asKey } from '../independent.ts';
@@ -11,7 +14,7 @@ type Micros = readonly (readonly [name: string, key: Value, value: Value])[];
 const NAMES: Readonly<Record<string, string>> = { read: 'r', write: 'w', append: 'append' };
 const OURS = new Set(Object.values(NAMES));
 
-/** With our names; undefined: it is no list of micro-operations. */
+/** Returns the micro-operations with canonical names, or `undefined` if the value is not a list of micro-operations. */
 function microsOf(value: Value | undefined): Micros | undefined {
   const micros = itemsOf(value).map((micro) => {
     const [f, key = null, held] = itemsOf(micro);
@@ -23,7 +26,10 @@ function microsOf(value: Value | undefined): Micros | undefined {
   return micros.length > 0 && micros.every((micro) => micro !== undefined) ? micros : undefined;
 }
 
-/** The history with our names in place of `W`, `put`, `get` and the like. Undefined: it has them already. */
+/**
+ * Replaces `W`, `put`, `get` and similar names with the canonical ones. Returns `undefined` if all names are already
+ * canonical.
+ */
 export function withMicroNames(history: History): { readonly history: History } | undefined {
   const isOther = (micro: Value): boolean => Array.isArray(micro) && !OURS.has(micro[0] as string);
   const hasOthers = ({ f, value }: HistoryEvent): boolean =>
@@ -36,8 +42,9 @@ export function withMicroNames(history: History): { readonly history: History } 
 }
 
 /**
- * Each operation is a key with a transaction, `[7 [[:r :x nil]]]`, and those behind different keys share nothing.
- * `apart`: the key gets its field; else `x` behind 7 becomes `7/x`. Undefined: operations are of another form.
+ * Removes the outer key from operations of the form `[7 [[:r :x nil]]]`, in which transactions under different keys are
+ * independent. If `useKeyField` is true, the outer key moves to the `key` field. Otherwise, `x` under 7 becomes `7/x`.
+ * Returns `undefined` if the operations have another form.
  */
 export function withoutOuterKeys(
   history: History,
@@ -68,8 +75,9 @@ function isMap(value: Value): boolean {
 }
 
 /**
- * Maps of keys, as transactions: writes hold `{:x 1 :y 2}`, and reads ask with `{:x nil}`. Undefined: reads ask with
- * nothing, and the map is the value of one register; or one is answered with what is no map.
+ * Converts maps of keys to transactions, where a write has `{:x 1 :y 2}` and a read is invoked with `{:x nil}`. Returns
+ * `undefined` if reads are invoked with nil, in which case the map is the value of one register, or if a read does not
+ * return a map.
  */
 export function withMapsAsTransactions(
   history: History,
@@ -93,6 +101,6 @@ export function withMapsAsTransactions(
     );
     return { ...event, f: 'txn', value: micros };
   });
-  const note = 'reads ask for several keys at once: each read and write is taken as a transaction';
+  const note = 'reads access several keys at once: each read and write is treated as a transaction';
   return { history: { ...history, events: txns }, note };
 }

@@ -1,4 +1,7 @@
-/** Transactions that were recorded step by step, as databases log them: a row for each read and write, and for the commit. */
+/**
+ * Joins transactions that were recorded one statement at a time, as in a database log, with a row for each read, write
+ * and commit.
+ */
 import type { Value } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { EventType, History, HistoryEvent } from '../event.ts';
@@ -15,16 +18,16 @@ const COMMIT = /^commit(?:txn?|transaction)?$/;
 const ABORT = /^(?:abort|rollback)(?:txn?|transaction)?$/;
 
 interface Step {
-  /** What models call it. */
+  /** The canonical name of the operation. */
   readonly f: string;
   readonly asked: HistoryEvent;
-  /** Absent: it never ended. */
+  /** Absent if the statement never completed. */
   ended?: HistoryEvent;
 }
 
 /**
- * The history with one operation for the steps that name the same transaction. `may`: false where operations are asked
- * for as they stand. Undefined: no transaction has several steps.
+ * Joins the statements of each transaction into one operation. `mayJoin` is false if the user requested a model for
+ * individual operations. Returns `undefined` if no transaction has more than one statement.
  */
 export function withStepsJoined(
   history: History,
@@ -43,11 +46,11 @@ export function withStepsJoined(
 }
 
 const JOINED =
-  'rows that name the same transaction are judged as one; --model register if each stands by itself';
+  'rows with the same transaction id are checked as one transaction; use --model register to check each row separately';
 const APART =
-  'rows name transactions, but each is judged by itself: they are joined where all are reads, writes, appends, begin, commit or abort, and no other model is asked for';
+  'rows have transaction ids, but each row is checked separately: rows are joined only if all of them are reads, writes, appends, begin, commit or abort, and no other model is specified';
 
-/** Events of other tools may have a field of that name, too. */
+/** Events from other tools may have an unrelated `txn` field, which is ignored. */
 function txnOf({ txn }: HistoryEvent & { readonly txn?: TxnStep }): TxnStep | undefined {
   return txn?.row === undefined ? undefined : txn;
 }
@@ -56,7 +59,7 @@ function isLast(f: string): boolean {
   return COMMIT.test(f) || ABORT.test(f);
 }
 
-/** In the order of their times, and within one tick of the clock in that of their rows. */
+/** Returns the statements in time order. Ties are broken by row order. */
 function stepsOf(events: readonly HistoryEvent[]): Step[] {
   const steps: Step[] = [];
   const open = new Map<HistoryEvent['process'], Step>();
@@ -71,7 +74,10 @@ function stepsOf(events: readonly HistoryEvent[]): Step[] {
   );
 }
 
-/** The steps of each transaction. Behind its last one a name is free again; a step without one is a transaction. */
+/**
+ * Groups the statements by transaction. An id can be reused after a commit or abort, and a statement without an id is a
+ * transaction by itself.
+ */
 function byTransaction(all: readonly Step[]): Step[][] {
   const txns: Step[][] = [];
   const named = new Map<string | undefined, Step[]>();
@@ -89,7 +95,7 @@ function typeOf({ ended }: Step): EventType {
   return ended?.type ?? 'info';
 }
 
-/** What became of a transaction. Where others are committed, one that was not is in doubt. */
+/** Returns the outcome of a transaction. If the history records commits, a transaction without one is indeterminate. */
 function outcomeOf(steps: readonly Step[], hasCommits: boolean): EventType {
   const last = steps.at(-1) as Step;
   if (isLast(last.f)) return COMMIT.test(last.f) ? typeOf(last) : 'fail';
@@ -109,8 +115,8 @@ function eventsOf(steps: readonly Step[], hasCommits: boolean): Joined[] {
   const unsure = all.find((step) => step.f !== 'read' && typeOf(step) === 'info');
   if (type === 'ok' && unsure !== undefined)
     throw new UserError(
-      `a transaction was committed, but nobody knows whether its ${unsure.f} of ${JSON.stringify(unsure.asked.value)} is part of it.`,
-      'Say in the row of that step whether it was done, or leave the outcome of the commit open.',
+      `a transaction committed, but it is unknown whether it includes its ${unsure.f} of ${JSON.stringify(unsure.asked.value)}.`,
+      'Record the outcome of that statement in its row, or mark the commit as indeterminate.',
     );
   const done = type === 'ok' ? all.filter((step) => typeOf(step) === 'ok') : all;
   if (done.length === 0) return [];
@@ -130,7 +136,10 @@ function microOf({ f, asked, ended }: Step, isAnswered: boolean): Value {
   return [MICROS.get(f) as string, asked.key ?? 0, f === 'read' ? found : asked.value];
 }
 
-/** A process does one thing at a time: a transaction that begins while another of it is open gets one of its own. */
+/**
+ * Assigns a new process to a transaction that overlaps another one of the same process, because a process has at most
+ * one pending operation.
+ */
 function withFreeProcesses(events: readonly Joined[]): HistoryEvent[] {
   const whose = new Map<Joined['steps'], HistoryEvent['process']>();
   const busy = new Set<HistoryEvent['process']>();

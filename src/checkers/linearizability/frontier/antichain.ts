@@ -1,14 +1,14 @@
 /**
- * A set of configurations none of which dominates another, in one flat array.
+ * A set of configurations, none of which dominates another, stored in one flat array.
  *
- * A configuration consists of the state, the multiset of lost operations used, and the sets U (owing) and D (done).
- * It dominates another one with the same state if its multiset and both sets are contained in those of the other:
- * whatever completes the other one completes it too. In registers, configurations of any state also dominate those of
- * the dead state.
+ * A configuration consists of a state, the multiset of indeterminate operations used, and the sets U (pending) and D
+ * (done). It dominates another configuration with the same state if its multiset and both of its sets are subsets of
+ * the other's, because any completion of the other also completes it. For registers, a configuration in any state can
+ * also dominate one in the dead state.
  */
 import type { Multisets } from './multisets.ts';
 
-/** Offsets of the fields of a configuration, before its bit sets. */
+/** The offsets of a configuration's fields, which precede its bit sets. */
 export const STATE = 0;
 export const USED = 1;
 const NEXT = 2;
@@ -16,7 +16,10 @@ export const DEAD = 3;
 export const TRAIL = 4;
 export const SETS = 5;
 
-/** Initial number of configurations. There are twice as many buckets, doubled when half of them are in use. */
+/**
+ * The initial capacity in configurations. There are twice as many buckets, and their number doubles when half are in
+ * use.
+ */
 const ROOM = 16;
 
 const NOTHING = new Int32Array(0);
@@ -25,12 +28,12 @@ export class Antichain {
   readonly words: number;
   readonly stride: number;
   data: Int32Array;
-  /** Number of ints in use. Entries that were dominated later stay and are marked `DEAD`. */
+  /** The number of integers in use. Entries that become dominated stay in place and are marked `DEAD`. */
   end = 0;
-  /** Number of entries that are not dominated. */
+  /** The number of entries that are not dominated. */
   live = 0;
   #head: Int32Array;
-  /** Number of buckets in use. */
+  /** The number of buckets in use. */
   #used = 0;
   readonly #multisets: Multisets | undefined;
   readonly #deadState: number;
@@ -58,7 +61,10 @@ export class Antichain {
     this.live = 0;
   }
 
-  /** Adds a configuration; `sets`: the words of U, then those of D. Returns its offset; -1: it is dominated. */
+  /**
+   * Adds a configuration and returns its offset, or -1 if it is dominated. `sets` holds the words of U followed by
+   * those of D.
+   */
   add(state: number, used: number, sets: Int32Array): number {
     if (2 * this.#used >= this.#head.length) this.#spread();
     const bucket = this.#bucket(state);
@@ -89,7 +95,10 @@ export class Antichain {
     }
   }
 
-  /** Is the configuration not dominated by one of its state? Marks those that it dominates. */
+  /**
+   * Returns false if an entry with the same state dominates the configuration. Otherwise marks the entries that it
+   * dominates.
+   */
   #place(first: number, state: number, used: number, sets: Int32Array): boolean {
     const { data } = this;
     for (let o = first; o !== -1; o = data[o + NEXT] as number) {
@@ -116,7 +125,7 @@ export class Antichain {
     }
   }
 
-  /** Bit 1: the entry at `o` dominates the configuration; bit 2: it is dominated by it. */
+  /** Returns a bit mask in which 1 means that the entry at `o` dominates the configuration, and 2 means the reverse. */
   #compare(o: number, used: number, sets: Int32Array): number {
     const { data } = this;
     let more = 0;

@@ -1,17 +1,17 @@
 /**
- * The configurations after a return, one after the other in one flat array. `STATE`, `USED` and so on
- * (`antichain.ts`) are the offsets of their fields.
+ * The configurations that remain after a return, stored consecutively in one flat array. The field offsets (`STATE`,
+ * `USED` and so on) are defined in `antichain.ts`.
  */
 import { type Antichain, DEAD, STATE, TRAIL } from './antichain.ts';
 
 export class Configurations {
   readonly stride: number;
   data: Int32Array;
-  /** Number of ints in use. */
+  /** The number of integers in use. */
   end: number;
   #scores = new Float64Array(0);
 
-  /** Begins with one configuration, in which nothing was done. */
+  /** Starts with a single configuration in which no operation has been applied. */
   constructor(stride: number, state: number) {
     this.stride = stride;
     this.data = new Int32Array(stride);
@@ -20,7 +20,7 @@ export class Configurations {
     this.end = stride;
   }
 
-  /** Number of configurations. */
+  /** The number of configurations. */
   get width(): number {
     return this.end / this.stride;
   }
@@ -38,7 +38,10 @@ export class Configurations {
     return [...new Set(fieldOf([this.data.subarray(0, this.end)], this.stride, STATE))];
   }
 
-  /** Takes over what an antichain holds. True: that was more than `beam`, so only the lowest scores were taken. */
+  /**
+   * Copies the configurations from an antichain, keeping only the `beam` lowest scores. Returns whether any were
+   * dropped.
+   */
   take(from: Antichain, beam: number, score: (data: Int32Array, o: number) => number): boolean {
     const { data } = from;
     const cut = from.live > beam;
@@ -57,7 +60,7 @@ export class Configurations {
     return true;
   }
 
-  /** The score of the last configuration that still belongs to the best `beam`. */
+  /** Returns the highest score among the best `beam` configurations. */
   #worst(from: Antichain, beam: number, score: (data: Int32Array, o: number) => number): number {
     if (this.#scores.length < from.live) this.#scores = new Float64Array(2 * from.live);
     let n = 0;
@@ -72,7 +75,7 @@ export class Configurations {
   }
 }
 
-/** The values of one field in all configurations of some arrays. */
+/** Collects one field from every configuration in the given arrays. */
 export function fieldOf(all: readonly Int32Array[], stride: number, field: number): number[] {
   const found: number[] = [];
   for (const data of all)
@@ -80,7 +83,7 @@ export function fieldOf(all: readonly Int32Array[], stride: number, field: numbe
   return found;
 }
 
-/** Replaces the value of one field in all configurations of some arrays. */
+/** Rewrites one field of every configuration in the given arrays. */
 export function rename(
   all: readonly Int32Array[],
   stride: number,
@@ -91,7 +94,7 @@ export function rename(
     for (let o = 0; o < data.length; o += stride) data[o + field] = name(data[o + field] as number);
 }
 
-/** Number of bits that are set. */
+/** Counts the set bits. */
 export function ones(x: number): number {
   let v = x - ((x >>> 1) & 0x55555555);
   v = (v & 0x33333333) + ((v >>> 2) & 0x33333333);

@@ -1,4 +1,7 @@
-/** DepthFirst first: the same answers as brute force, whatever the model, and where breadth gives up. */
+/**
+ * The depth-first search must agree with brute force for every model, and succeed where the breadth-first search gives
+ * up.
+ */
 import { describe, expect, test } from 'vitest';
 import { random } from '../../../base/random.ts';
 import { type Call, callsByKey, isUnknown } from '../../calls.ts';
@@ -40,7 +43,7 @@ function judged(calls: readonly Call[], model: Model, rung: RungName): FrontierA
   return judgeFrontier(modelTask(calls, late), { wantOrder: true }, rung);
 }
 
-describe('any model, told to be observed late', () => {
+describe('any model marked as observed late', () => {
   test.each(FAMILIES)('%s, %o', (kind, family) => {
     const counts = { valid: 0, invalid: 0 };
     for (let i = 0; i < 2000; i++) {
@@ -66,7 +69,7 @@ describe('a stack', () => {
     return (callsByKey(events)[0] as { calls: readonly Call[] }).calls;
   }).filter((calls) => calls.filter(isUnknown).length < 6);
 
-  test('of thousands of operations', () => {
+  test('checks a history of thousands of operations', () => {
     expect(longOnes.length).toBeGreaterThan(1);
     for (const calls of longOnes) {
       const model = builtInModel('stack', calls, null);
@@ -77,7 +80,7 @@ describe('a stack', () => {
     }
   });
 
-  test('the limit is a number of configurations; the place where the search stands is told', () => {
+  test('limits the number of configurations and reports where the search stopped', () => {
     const calls = longOnes.find((each) => each.length > 500) as readonly Call[];
     const model = builtInModel('stack', calls, null);
     const { answer } = judgeFrontier(modelTask(calls, model), { limits: { steps: 200 } }, 'depth');

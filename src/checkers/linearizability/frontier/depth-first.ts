@@ -1,14 +1,14 @@
 /**
- * The frontier search in depth-first order, for models whose effects are observed late.
+ * A depth-first variant of the frontier search, for models whose effects are observed late.
  *
- * With a stack or a priority queue, the order of concurrent operations shows only much later, so each level of the
- * frontier would hold all orders of the elements inside. Instead one configuration is followed as far as it goes, and
- * the others wait on a stack of choices. Configurations, moves and dominance are those of the frontier search. The
- * antichains of each return are kept: a configuration in them was tried or still waits, so one that it dominates can
- * be skipped. The best choice is tried first: the one that owes least (it freed reads), then the one that has settled
- * x, then the one that used the operation that returns earliest.
+ * In a stack or priority queue, the order of concurrent operations becomes visible only much later, so each level of
+ * the frontier would hold every order of the stored elements. This search instead follows one configuration as far as
+ * possible and keeps the alternatives on a stack. Configurations, transitions and dominance are the same as in the
+ * frontier search. The antichains of each return are retained: their entries have been tried or are still queued, so
+ * any configuration that they dominate can be skipped. Choices are tried best first: the one with the fewest pending
+ * operations, then one that has settled x, then the one that used the earliest-returning operation.
  *
- * The search is exact: it succeeds at the end of the history, and fails only when no choice is left.
+ * The search is exact. It succeeds on reaching the end of the history and fails only when no choices remain.
  */
 import { NEVER } from '../../calls.ts';
 import { type Antichain, DEAD, SETS, STATE, TRAIL, USED } from './antichain.ts';
@@ -21,10 +21,10 @@ import type { Task } from './task.ts';
 import { Timeline } from './timeline.ts';
 import { Trails } from './trails.ts';
 
-/** The antichains of a passage; configurations of later ones are tried first. */
+/** The antichains of one return. Configurations in later ones are tried first. */
 const CHAINS = ['last', 'work', 'out'] as const;
 
-/** A configuration that waits: the number of its return, where it is stored, and how much it owes. */
+/** A queued configuration, described by the index of its return, its storage location and its cost. */
 interface Choice {
   readonly number: number;
   readonly which: 0 | 1 | 2;
@@ -40,16 +40,16 @@ export class DepthFirst {
   readonly #trails: Trails | undefined;
   readonly #passage: Passage;
   readonly #one: Configurations;
-  /** The antichains of each return that was reached. */
+  /** The antichains of every return reached so far. */
   readonly #chains: Chains[] = [];
   readonly #choices: Choice[] = [];
-  /** Number of the return before which the search stands. */
+  /** The index of the next return to pass. */
   #at = 0;
-  /** Number of operations open at the furthest return that was reached. */
+  /** The number of concurrent operations at the furthest return reached. */
   #width = 0;
-  /** Bytes of all antichains. */
+  /** The total size of all antichains in bytes. */
   #bytes = 0;
-  /** Largest number of configurations that passed one return. */
+  /** The largest number of configurations that passed a single return. */
   widest = 1;
 
   constructor(task: Task, limits: FrontierLimits & { readonly trails: boolean }) {
@@ -80,7 +80,7 @@ export class DepthFirst {
     }
   }
 
-  /** The trail of a configuration that has passed the last return; undefined: none can. */
+  /** Returns the trail of a configuration that passes the last return, or undefined if none does. */
   #walk(): number | undefined {
     if (this.#returns.length === 0) return -1;
     this.#callFrom(0);
@@ -109,7 +109,7 @@ export class DepthFirst {
     return (this.#timeline.events[this.#returns[number] as number] as number) >> 1;
   }
 
-  /** Brings the current configuration to the next return. */
+  /** Advances the current configuration to the next return. */
   #enter(): void {
     if (this.#at === this.#chains.length) {
       this.#width = this.#timeline.open.count;
@@ -119,7 +119,7 @@ export class DepthFirst {
     this.#choose(() => this.#passage.begin(this.#one));
   }
 
-  /** Makes a move and puts the configurations that it leads to on the stack, the best on top. */
+  /** Runs `move` and pushes the resulting configurations onto the stack, with the best on top. */
   #choose(move: () => void): void {
     const chains = this.#chains[this.#at] as Chains;
     const x = this.#op(this.#at);
@@ -135,7 +135,7 @@ export class DepthFirst {
       throw new LimitReached('memory');
   }
 
-  /** Puts the configurations that were added behind these ends on the stack. */
+  /** Pushes the configurations that were appended after the given offsets onto the stack. */
   #wait(chains: Chains, ends: readonly [number, number, number]): void {
     const choices = this.#choices;
     const found: Choice[] = [];
@@ -148,14 +148,19 @@ export class DepthFirst {
     for (const choice of found) choices.push(choice);
   }
 
-  /** Orders configurations by the number of lost operations used, then by the number of operations owing. */
+  /**
+   * Ranks a configuration by the number of indeterminate operations used, and then by the number of pending operations.
+   */
   #debt({ data }: Antichain, o: number): number {
     let owing = 0;
     for (let w = 0; w < this.#timeline.open.words; w++) owing += ones(data[o + SETS + w] as number);
     return this.#timeline.lost.size(data[o + USED] as number) * 4096 + owing;
   }
 
-  /** Calls the operations from a rank up to the next return. Those that would change nothing are free, others owe. */
+  /**
+   * Invokes the operations from `rank` up to the next return. An operation is free if it would not change the state,
+   * and pending otherwise.
+   */
   #callFrom(rank: number): void {
     const { moves, kind, ret } = this.#task;
     const { events, open } = this.#timeline;

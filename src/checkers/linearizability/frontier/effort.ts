@@ -1,25 +1,25 @@
 /**
- * How many configurations are kept at each return. Most returns can be passed with few. Before one that cannot be
- * passed more are kept, each time more and from further back.
+ * Controls the beam width at each return. Most returns can be passed with a narrow beam. When one cannot, the search
+ * retries with a wider beam and from further back on each attempt.
  */
 
-/** The search first goes back one return, then each time this many times as far. */
+/** The search first backtracks by one return, and multiplies the distance by this factor on each attempt. */
 const FARTHER = 4;
-/** After this many attempts at a return the next larger beam is used. */
+/** The number of attempts at a return before the next wider beam is used. */
 const ATTEMPTS = 2;
 
 const NOWHERE = new Uint8Array(0);
 
 export class Effort {
-  /** Per level: how many configurations are kept. */
+  /** The beam width of each level. */
   readonly #beams: readonly number[];
   readonly #returns: number;
-  /** Per return: its level; empty while all are 0. */
+  /** The level of each return. The array stays empty while all levels are 0. */
   #level = NOWHERE;
-  /** Per return that could not be passed: the number of attempts. */
+  /** The number of attempts made at each return that could not be passed. */
   readonly #attempts = new Map<number, number>();
 
-  /** `returns`: the number of returns. The last beam may be Infinity: keep all. */
+  /** `returns` is the number of returns. The last beam width may be Infinity, which keeps all configurations. */
   constructor(beams: readonly number[], returns: number) {
     this.#beams = beams;
     this.#returns = returns;
@@ -34,9 +34,9 @@ export class Effort {
   }
 
   /**
-   * Called when a return cannot be passed. Raises the level of a stretch before it, and answers with the return from
-   * which to search again; undefined: everything was tried. `firstCut`: the first return at which configurations were
-   * dropped. If all are kept from now on, there is no need to go back further than that.
+   * Widens the beam for a window before a return that cannot be passed. Returns the index of the return to resume from,
+   * or undefined if all options are exhausted. `firstCut` is the first return at which configurations were dropped, so
+   * an unlimited beam never has to start earlier.
    */
   raise(number: number, firstCut: number): number | undefined {
     const attempt = this.#attempts.get(number) ?? 0;

@@ -1,18 +1,21 @@
 /**
- * Keeps the minimal configurations that explain everything up to the last return, and passes the next return.
+ * Maintains the minimal configurations that explain the history up to the last return, and advances them past the next
+ * one.
  *
- * Calls change nothing. At the return of x the search looks only at sequences of uses that end by settling x (Lowe's
- * just-in-time linearization, 2017). An open operation is *owing* (set U: it must still be placed), *free* (since its
- * call there was a moment at which it could have stood without changing anything; it may return at any time, and may
- * still be used for its effect) or *done* (set D: used for its effect). Of two configurations with the same state,
- * the one that owes no more and has used no more explains whatever the other one explains. So only an antichain is
- * kept, which drops the many variants that differ in satisfied reads and hidden writes.
+ * Invocations change nothing. At the return of x, the search considers only sequences of operations that end by
+ * settling x (Lowe's just-in-time linearization, 2017). An open operation is in one of three states. It is *pending*
+ * (set U) if it must still be linearized. It is *free* if, at some point since its invocation, it could have been
+ * linearized without changing the state; it may then return at any time, or still be applied for its effect. It is
+ * *done* (set D) if it has been applied for its effect. Of two configurations with the same state, the one with no more
+ * pending and no more used operations explains everything that the other does. Only an antichain is therefore kept,
+ * which eliminates the many variants that differ only in satisfied reads and overwritten writes.
  *
- * Operations with unknown outcome (*lost*) stay open to the end. Each may be used once and need not be. They have no
- * bits; instead a configuration holds a multiset of the kinds that it has used.
+ * Indeterminate operations stay open until the end, and each may be applied at most once. They have no bits. Instead, a
+ * configuration holds a multiset of the kinds that it has used.
  *
- * Sound: every configuration stands for a legal order of what it used. Complete: any linearization can be rearranged
- * so that an operation takes effect just before the return that needs it.
+ * The search is sound because every configuration corresponds to a legal order of the operations it used. It is
+ * complete because any linearization can be rearranged so that each operation takes effect just before the return that
+ * needs it.
  */
 import { SETS, STATE, TRAIL, USED } from './antichain.ts';
 import { Configurations, fieldOf, ones, rename } from './configurations.ts';
@@ -26,7 +29,7 @@ import { RegisterInsight } from './register-insight.ts';
 import type { Moves } from './task.ts';
 import type { Step, Trails } from './trails.ts';
 
-/** With more multisets than this, those that are not in use are dropped. */
+/** Unused multisets are discarded once more than this many are stored. */
 const MULTISETS_MAX = 4096;
 
 export class Frontier {
@@ -36,19 +39,19 @@ export class Frontier {
   readonly #lost: LostOperations;
   readonly #trails: Trails | undefined;
   readonly #limits: FrontierLimits;
-  /** Created when a return first needs it; if operations seldom overlap none does. */
+  /** This is created lazily, because histories with little concurrency never need it. */
   #passage: Passage | undefined;
   readonly #words: number;
   readonly #stride: number;
-  /** The set of operations called since the last return. */
+  /** The set of operations invoked since the last return. */
   readonly #fresh: Int32Array;
   /** The configurations after the last return. */
   readonly now: Configurations;
-  /** The operation whose return was handled last. */
+  /** The operation whose return was processed last. */
   at = 0;
-  /** Largest number of configurations that were kept at once. */
+  /** The largest number of configurations kept at once. */
   widest = 1;
-  /** Were any configurations dropped at the last return? */
+  /** Whether any configurations were dropped at the last return. */
   cut = false;
 
   constructor(
@@ -75,18 +78,18 @@ export class Frontier {
     this.#fresh = new Int32Array(open.words);
   }
 
-  /** Number of configurations looked at. */
+  /** The number of configurations examined. */
   get steps(): number {
     return this.#passage?.steps ?? 0;
   }
 
-  /** Continues from these configurations instead, and forgets what was called since the last return. */
+  /** Resumes from the given configurations and discards the invocations since the last return. */
   restore(configurations: Int32Array): void {
     this.#fresh.fill(0);
     this.now.restore(configurations);
   }
 
-  /** The uses that led to one of the configurations. */
+  /** Returns the steps that led to one of the current configurations. */
   path(): readonly Step[] {
     return this.#trails?.path(this.now.data[TRAIL] as number) ?? [];
   }
@@ -97,7 +100,10 @@ export class Frontier {
     this.#fresh[slot >> 5] = (this.#fresh[slot >> 5] as number) | (1 << (slot & 31));
   }
 
-  /** Operations called since the last return are free where they would change nothing now, else they owe. */
+  /**
+   * Marks each operation invoked since the last return as free if it would not change the state, and as pending
+   * otherwise.
+   */
   applyCalls(): void {
     const insight = this.#insight;
     const { data: now, end } = this.now;
@@ -112,7 +118,10 @@ export class Frontier {
     }
   }
 
-  /** Passes the return of x, after `applyCalls`; keeps at most `beam`. False: none passes, and nothing has changed. */
+  /**
+   * Advances past the return of x, keeping at most `beam` configurations. Must be called after `applyCalls`. Returns
+   * false, without changing anything, if no configuration survives.
+   */
   pass(x: number, rank: number, beam: number): boolean {
     this.at = x;
     const k = this.#open.of.kind[x] as number;
@@ -141,7 +150,7 @@ export class Frontier {
     );
   }
 
-  /** Handles most returns: in every configuration x is done, or it is free and its effect does not matter. */
+  /** Handles the common case in which, in every configuration, x is either done or free with an irrelevant effect. */
   #passQuickly(x: number, idle: boolean): boolean {
     const { data: now, end } = this.now;
     const slot = this.#open.of.slot[x] as number;
@@ -156,7 +165,7 @@ export class Frontier {
     return true;
   }
 
-  /** Handles a return with no other operation open: the only configuration that owes x can only use it. */
+  /** Handles a return with no other open operation, where the only configuration has no choice but to apply x. */
   #passAlone(x: number, rank: number): boolean {
     if (this.#open.count !== 1 || this.#lost.usable || this.now.end !== this.#stride) return false;
     const { kind, slot } = this.#open.of;
@@ -171,7 +180,10 @@ export class Frontier {
     return true;
   }
 
-  /** Lower is better: few lost operations used, then few owing, then few done, then a state that is not dead. */
+  /**
+   * Scores a configuration, where lower is better. It prefers, in order, fewer indeterminate operations used, fewer
+   * pending, fewer done, and a state that is not dead.
+   */
   readonly #score = (data: Int32Array, o: number): number => {
     let [owing, done] = [0, 0];
     for (let w = 0; w < this.#words; w++) {
@@ -183,7 +195,10 @@ export class Frontier {
     return ((used * 4096 + owing) * 4096 + done) * 2 + dead;
   };
 
-  /** Forgets steps and multisets that neither the current configurations nor `others` refer to, if there are many. */
+  /**
+   * Garbage-collects the steps and multisets that neither the current configurations nor `others` refer to, once there
+   * are many.
+   */
   thinOut(others: readonly Int32Array[]): void {
     const all = [this.now.data.subarray(0, this.now.end), ...others];
     const stride = this.#stride;

@@ -1,26 +1,25 @@
 /**
- * What is known about the open operations, as bit sets over their slots (one word at a time), so that one lookup
- * answers for up to 32 of them.
+ * An index of the open operations, stored as bit sets over their slots, so that one lookup covers up to 32 operations.
  *
- * `made` holds the sets of a configuration: first the words of U (owing), then those of D (done).
+ * `sets` holds a configuration's bit sets: the words of U (pending) followed by those of D (done).
  */
 export interface Insight {
-  /** Per word: the open operations that are possible in every state. */
+  /** The open operations that are legal in every state, one word at a time. */
   readonly total: Int32Array;
-  /** Memory in use, in bytes. */
+  /** The memory in use, in bytes. */
   readonly bytes: number;
-  /** An operation was called, or was closed. */
+  /** Records that an operation was invoked or has returned. */
   toggle(op: number): void;
-  /** The operations of `set`, in one word, that could stand in a state without changing it. */
+  /** Returns the operations in one word of `set` that are legal in `state` and leave it unchanged. */
   standing(state: number, word: number, set: number): number;
-  /** The open operations of one word that may be used for their effect in a state. */
+  /** Returns the open operations in one word that may be applied for their effect in `state`. */
   effective(state: number, word: number): number;
-  /** After a step that settled no operation: can the new state be useful for anything else? */
+  /** Returns whether the state after a step that settled no operation can enable any other operation. */
   leadsOn(made: Int32Array, after: number, used: number): boolean;
-  /** May an operation of kind k still become possible? False only if it never can. */
+  /** Returns false only if an operation of kind `k` can never become legal. */
   viable(made: Int32Array, state: number, used: number, k: number): boolean;
-  /** Will nobody look at the effect of this kind after the return at rank `now`? */
+  /** Returns whether the effect of this kind is never observed after the return at rank `now`. */
   makesDead(k: number, now: number): boolean;
-  /** The state; or the dead state, if nobody but `x` will look at the state after `now`. */
+  /** Returns the dead state if no operation other than `x` observes the state after `now`, and `state` otherwise. */
   settled(made: Int32Array, state: number, x: number, now: number): number;
 }

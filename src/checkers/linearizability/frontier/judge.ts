@@ -1,7 +1,7 @@
 /**
- * Runs the frontier search in rungs, the cheapest first. A rung may only say what it can prove: one that drops
- * configurations may say valid, one that allows more than the object does may say invalid, and only an exact one may
- * say both.
+ * Runs the frontier search in tiers, cheapest first. Each tier reports only what it can prove: one that drops
+ * configurations can prove validity, one that over-approximates the object can prove invalidity, and only an exact one
+ * can prove both.
  */
 import type { Limits } from '../../verdict.ts';
 import { DEFAULT_BYTES, type Reached } from '../wgl.ts';
@@ -15,10 +15,10 @@ import { unroll } from './unroll.ts';
 
 export interface FrontierOptions {
   readonly limits?: Limits | undefined;
-  /** Also build a linearization. */
+  /** Whether to build a linearization. */
   readonly wantOrder?: boolean;
   readonly onReached?: ((reached: Reached) => void) | undefined;
-  /** Only look for a proof that there is no order; then lost operations may be used again and again. */
+  /** Whether to look only for a proof of invalidity, which allows indeterminate operations to be applied repeatedly. */
   readonly onlyInvalid?: boolean;
 }
 
@@ -26,32 +26,35 @@ export type RungName = 'depth' | 'widening' | 'exact' | 'when needed' | 'relaxed
 
 export interface FrontierAnswer {
   readonly answer: Answer;
-  /** Largest number of configurations kept at once by the search that decided. */
+  /** The largest number of configurations that the deciding search kept at once. */
   readonly widest: number;
-  /** One of the searches ran out of memory, whether or not another one decided. */
+  /** Whether any tier ran out of memory, even if a later one reached a result. */
   readonly short?: true;
-  /** If invalid: the states that were still possible at the return of the operation that cannot be placed. */
+  /** For an invalid result, the states that were still possible when the offending operation returned. */
   readonly states?: readonly number[];
 }
 
 interface Rung {
   readonly name: RungName;
   readonly lost: Lost;
-  /** Number of configurations kept after a return: first at every one, then near those that cannot be passed. */
+  /** The beam widths. The first applies at every return, and the others near returns that cannot be passed. */
   readonly beams: readonly number[];
   readonly comparison: Comparison;
-  /** What it proves if a configuration survives the history, and if none does. */
+  /**
+   * `valid` says whether a surviving configuration proves validity, and `invalid` says when having none proves
+   * invalidity.
+   */
   readonly valid: boolean;
   readonly invalid: 'always' | 'if nothing was cut' | 'never';
 }
 
-/** Default number of configurations that a rung may look at, and how many more for each operation. */
+/** The default number of configurations that a tier may examine, and the additional allowance per operation. */
 const STEPS = 1_000_000;
 const STEPS_EACH = 200;
 
 const NARROW = [8, 32, 128, 1024];
 
-/** For models that are observed late; comes before any rung that keeps all configurations of a level. */
+/** The tier for models that are observed late. It runs before the breadth-first tiers. */
 const DEPTH = rung('depth', { lost: 'once', valid: true, invalid: 'always' });
 
 const PLAIN: readonly Rung[] = [
@@ -79,8 +82,8 @@ function rung(name: RungName, more: Partial<Rung>): Rung {
 }
 
 /**
- * The rungs for a task. If a lost operation may be used any number of times, it may lead to infinitely many states
- * (an add). So `relaxed` is only for registers, which have no more states than values.
+ * Returns the tiers for a task. An indeterminate operation that can be applied repeatedly, such as an add, may produce
+ * infinitely many states. `relaxed` is therefore limited to registers, which have no more states than values.
  */
 function rungsOf(task: Task): readonly Rung[] {
   if (task.late === true) return [DEPTH, ...rungsOf({ ...task, late: false })];
@@ -89,7 +92,7 @@ function rungsOf(task: Task): readonly Rung[] {
   return WITH_LOST.filter(({ lost }) => lost !== 'freely');
 }
 
-/** Judges one part. `only`: run this rung alone (for tests). */
+/** Checks one task. Tests use `only` to run a single tier. */
 export function judgeFrontier(
   task: Task,
   options: FrontierOptions = {},
@@ -130,7 +133,7 @@ function tryRung(task: Task, each: Rung, options: FrontierOptions): FrontierAnsw
   return { answer, widest: search.widest, ...(states && { states }) };
 }
 
-/** What a rung may say after its search. */
+/** Converts the outcome of a search into the result that the tier can prove. */
 function answerBy(
   task: Task,
   { valid, invalid }: Rung,

@@ -1,9 +1,9 @@
 /** The limits of a frontier search. */
 export interface FrontierLimits {
-  /** Number of configurations that may be looked at. */
+  /** The maximum number of configurations to examine. */
   readonly steps: number;
   readonly bytes: number;
-  /** Called now and then with the operation whose return the search has reached. */
+  /** Called periodically with the operation whose return the search has reached. */
   readonly onReached?: ((at: number, open: number) => void) | undefined;
 }
 

@@ -1,19 +1,22 @@
 /**
- * Operations with unknown outcome, by kind. Each is open from its call to the end and may be used once. Those of one
- * kind are interchangeable, so they are only counted.
+ * Tracks indeterminate operations by kind. Each stays open from its invocation to the end and may be applied once.
+ * Operations of the same kind are interchangeable, so they are only counted.
  */
 import { NEVER } from '../../calls.ts';
 import type { Multisets } from './multisets.ts';
 import { type Task, hasLost } from './task.ts';
 
 export class LostOperations {
-  /** The kind for each number. Numbers are dense, the kinds of the moves are not. */
+  /** Maps each dense kind number to its kind in the transition table, where these kinds are sparse. */
   readonly kinds: Int32Array;
-  /** Per number: how many were called. */
+  /** The number of invoked operations for each kind number. */
   readonly available: Int32Array;
-  /** Which of them each configuration has used. Undefined: they may be used any number of times, or never. */
+  /**
+   * Records which operations each configuration has used. It is undefined if they may be used without limit, or not at
+   * all.
+   */
   readonly multisets: Multisets | undefined;
-  /** May they be used at the current return? */
+  /** Whether indeterminate operations may be applied at the current return. */
   usable = false;
 
   constructor(kinds: Int32Array, multisets: Multisets | undefined) {
@@ -22,26 +25,26 @@ export class LostOperations {
     this.multisets = multisets;
   }
 
-  /** Counts a call of a number; -1 when the search goes back before that call. */
+  /** Counts an invocation. `by` is -1 when the search backtracks past it. */
   count(number: number, by: 1 | -1): void {
     this.available[number] = (this.available[number] as number) + by;
   }
 
-  /** Was one of this number called that `used` does not contain? */
+  /** Returns whether an invoked operation with this kind number is still unused. */
   has(number: number, used: number): boolean {
     const available = this.available[number] as number;
     if (available === 0) return false;
     return this.multisets === undefined || this.multisets.count(used, number) < available;
   }
 
-  /** Is there one left for whose kind the table holds this value? */
+  /** Returns whether any unused operation has a kind for which `table` holds `value`. */
   some(used: number, table: Int32Array, value: number): boolean {
     for (let c = 0; c < this.kinds.length; c++)
       if (table[this.kinds[c] as number] === value && this.has(c, used)) return true;
     return false;
   }
 
-  /** The multiset with one more of this number. */
+  /** Returns the multiset with one more operation of this kind number. */
   plus(used: number, number: number): number {
     return this.multisets === undefined ? 0 : this.multisets.plus(used, number);
   }
@@ -51,7 +54,7 @@ export class LostOperations {
   }
 }
 
-/** Numbers the kinds of lost operations. Those that change nothing get -1. */
+/** Assigns dense numbers to the kinds of indeterminate operations. Operations with no effect get -1. */
 export function lostOf(task: Task): { numberOf: Int32Array; kinds: Int32Array } {
   if (!hasLost(task)) return { numberOf: NONE, kinds: NONE };
   const { n, kind, ret, moves } = task;

@@ -1,4 +1,4 @@
-/** `Insight` for any model: it has to try the move of each open operation. */
+/** The `OperationIndex` for an arbitrary model, which has to try the transition of each open operation. */
 import type { Insight } from './insight.ts';
 import type { OpenOperations } from './open-operations.ts';
 import type { Moves } from './task.ts';

@@ -1,6 +1,6 @@
 /**
- * Turns any sequential model into a task of the frontier search: states and kinds of operations are numbered as they
- * are met, and the result of every move is remembered.
+ * Converts any sequential model into a task for the frontier search. States and operation kinds are numbered as they
+ * are encountered, and transitions are memoized.
  */
 import type { Op, Outcome } from '../../../base/operation.ts';
 import { within } from '../../../base/within.ts';
@@ -8,7 +8,7 @@ import { type Call, NEVER, isCertain, isUnknown, opOf, outcomeOf } from '../../c
 import type { Foreseen, Foresight, Model } from '../../checker.ts';
 import type { Moves, Task } from './task.ts';
 
-/** The task of one part. It throws what the model throws, and so does the search. */
+/** Builds the task for one key or part. Errors thrown by the model propagate from here and from the search. */
 export function modelTask<S>(calls: readonly Call[], model: Model<S>): Task {
   const kinds = new Kinds(model);
   const rows: number[] = [];
@@ -36,7 +36,7 @@ export function modelTask<S>(calls: readonly Call[], model: Model<S>): Task {
   };
 }
 
-/** The whole history, for a model that has `foresee`. */
+/** Builds the view of the whole history that is passed to a model's `foresee`. */
 function foreseen(rows: readonly number[], calls: readonly Call[]): Foreseen[] {
   return rows.map((row) => {
     const call = calls[row] as Call;
@@ -49,7 +49,7 @@ function foreseen(rows: readonly number[], calls: readonly Call[]): Foreseen[] {
   });
 }
 
-/** An operation with its outcome, and what the model says about it. */
+/** An operation with its outcome and its traits according to the model. */
 interface Kind {
   readonly op: Op;
   readonly outcome: Outcome;
@@ -58,7 +58,7 @@ interface Kind {
   readonly reset: boolean;
 }
 
-/** Numbers kinds of operations. Those that differ only in the time and process of their call are one kind. */
+/** Numbers the kinds of operations. Operations that differ only in time and process have the same kind. */
 export class Kinds<S> {
   readonly all: Kind[] = [];
   readonly #model: Model<S>;
@@ -81,7 +81,10 @@ export class Kinds<S> {
   }
 }
 
-/** The largest flat table of moves. Models that are observed late have none: they meet each state only a few times. */
+/**
+ * The maximum size of the flat transition table. Models that are observed late use no table, because they visit each
+ * state only a few times.
+ */
 const TABLE_MAX = 1 << 23;
 const UNKNOWN = -2;
 
@@ -96,12 +99,12 @@ export class ModelMoves<S> implements Moves {
   readonly #foresight: Foresight<S> | undefined;
   readonly #states: S[] = [];
   readonly #ids = new Map<string | number, number>();
-  /** Moves with a smaller index are stored in a flat table, the others in a map. */
+  /** Transitions with a smaller index are stored in a flat table, and the rest in a map. */
   readonly #tableMax: number;
   #table: Int32Array;
   readonly #more = new Map<number, number>();
 
-  /** `kinds`: the room for kinds; those that `all` gets later have to be defined. */
+  /** `kinds` is the capacity for kinds. Any kind that is later added to `all` must be passed to `define`. */
   constructor(
     model: Model<S>,
     all: readonly Kind[],

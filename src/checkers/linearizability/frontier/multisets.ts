@@ -1,14 +1,14 @@
 /**
- * Which operations with unknown outcome a configuration has used: a vector of counts for the kinds. Operations of one
- * kind are interchangeable, so counts are enough. Each different vector is stored once.
+ * Interns the multisets of indeterminate operations that configurations have used. Operations of the same kind are
+ * interchangeable, so a multiset is a vector of counts by kind.
  */
 import { within } from '../../../base/within.ts';
 
-/** How two multisets are compared: by their contents, or only by size, which drops more configurations. */
+/** Whether multisets are compared by content or only by size. Comparing by size drops more configurations. */
 export type Comparison = 'exact' | 'size';
 
 export class Multisets {
-  /** Number of kinds that are counted. */
+  /** The number of kinds that are counted. */
   readonly kinds: number;
   comparison: Comparison;
   #counts: Int32Array;
@@ -23,13 +23,13 @@ export class Multisets {
     this.comparison = comparison;
     this.#counts = new Int32Array(64 * kinds);
     this.#weight = new Int32Array(kinds);
-    // Hash weights. Sums of a few of them seldom collide, and a collision only costs a comparison.
+    // Choose hash weights whose small sums rarely collide. A collision only costs an extra comparison.
     for (let c = 0; c < kinds; c++)
       this.#weight[c] = Math.imul(Math.imul(c + 1, 0x9e3779b1) ^ ((c + 1) << 13), 0x85ebca6b);
     this.#byHash.set(0, [0]);
   }
 
-  /** Number of vectors stored; the one with id 0 is empty. */
+  /** The number of stored vectors. ID 0 is the empty multiset. */
   get stored(): number {
     return this.#size.length;
   }
@@ -46,7 +46,7 @@ export class Multisets {
     return this.#size[id] as number;
   }
 
-  /** The multiset with one more of a kind. */
+  /** Returns the multiset with one more operation of the given kind. */
   plus(id: number, kind: number): number {
     const move = id * this.kinds + kind;
     const known = this.#moves.get(move);
@@ -57,7 +57,7 @@ export class Multisets {
     return after;
   }
 
-  /** Is the first contained in the second? */
+  /** Returns whether `x` is a subset of `y`. */
   within(x: number, y: number): boolean {
     if (this.size(x) > this.size(y)) return false;
     if (this.comparison === 'size' || x === y) return true;
@@ -68,7 +68,7 @@ export class Multisets {
     return true;
   }
 
-  /** Forgets all but these. Returns the new ids of those that are kept. */
+  /** Discards all other multisets, and returns the new IDs of the given ones. */
   keep(ids: Iterable<number>): ReadonlyMap<number, number> {
     const renamed = new Map<number, number>([[0, 0]]);
     const { kinds } = this;

@@ -1,19 +1,19 @@
 /**
- * The open operations. Each has a *slot*, a bit of its own that it gives back at its return, so there are only as
- * many slots as operations are ever open at once.
+ * The open operations. Each occupies a *slot*, a bit that it releases when it returns, so the number of slots equals
+ * the maximum concurrency.
  */
 import type { Insight } from './insight.ts';
 
 export interface Operations {
   readonly kind: Int32Array;
-  /** Rank of the return. */
+  /** The rank of each operation's return. */
   readonly ret: Int32Array;
   readonly slot: Int32Array;
 }
 
 export class OpenOperations {
   readonly of: Operations;
-  /** Number of words of a bit set, with 32 slots in each. */
+  /** The number of 32-slot words in a bit set. */
   readonly words: number;
   /** The operation in each slot. */
   readonly bySlot: Int32Array;
@@ -29,7 +29,7 @@ export class OpenOperations {
     this.list = new Int32Array(32 * this.words + 1);
   }
 
-  /** Tells the insight which operations are open, now and from now on. */
+  /** Attaches an index, which is notified of the current open operations and of all later changes. */
   tell(insight: Insight): void {
     this.#insight = insight;
     for (let i = 0; i < this.count; i++) insight.toggle(this.list[i] as number);

@@ -1,9 +1,9 @@
 /**
- * Takes configurations past the return of an operation x that some of them still owe, by every sequence of uses that
- * ends by settling x. Those that pass are in `out`.
+ * Advances configurations past the return of an operation x that is still pending in some of them. It tries every
+ * sequence of operations that ends by settling x, and collects the surviving configurations in `out`.
  *
- * Configurations wait in two antichains: in `work` those in which x may still turn out to change nothing, in `last`
- * those in which x must be used for its effect, as the end of the sequence.
+ * Unexpanded configurations are queued in two antichains. In `work`, x may still turn out to have no effect. In `last`,
+ * x must be applied for its effect at the end of the sequence.
  */
 import { Antichain, DEAD, SETS, STATE, TRAIL, USED } from './antichain.ts';
 import type { Configurations } from './configurations.ts';
@@ -14,17 +14,20 @@ import type { OpenOperations } from './open-operations.ts';
 import type { Moves } from './task.ts';
 import type { Trails } from './trails.ts';
 
-/** A step settled an operation that changes nothing in the new state, or one that could stand just before a reset. */
+/**
+ * Flags for what a step settled: an operation with no effect in the new state, or one that can be linearized just
+ * before a reset.
+ */
 const STANDS = 1;
 const HIDDEN = 2;
 
-/** Marks a configuration that was reached without using an operation. */
+/** Marks a configuration that was reached without applying an operation. */
 const NO_STEP = 0x7fff_ffff;
 
-/** Steps between two checks of the memory in use. */
+/** The number of steps between memory checks. */
 const LOOK_EVERY = 1 << 12;
 
-/** Configurations that wait, and those that have passed. */
+/** The queued configurations and those that have passed the return. */
 export interface Chains {
   readonly work: Antichain;
   readonly last: Antichain;
@@ -40,23 +43,23 @@ export class Passage {
   readonly #limits: FrontierLimits;
   readonly #trails: Trails | undefined;
   readonly #words: number;
-  /** Sets of the current configuration, what it may use, and the sets of the one that is being made. */
+  /** Scratch space for the current configuration's sets, its usable operations, and the successor's sets. */
   readonly #own: Int32Array;
   readonly #usable: Int32Array;
   readonly #made: Int32Array;
-  /** Per kind: the last expansion in which an owing one, or a free one, was used. */
+  /** For each kind, the last expansion that applied a pending operation, and the last that applied a free one. */
   readonly #seenOwing: Int32Array;
   readonly #seenFree: Int32Array;
   #looks = 0;
-  /** The operation that returns, its kind, the place of its bit, and the rank of the return. */
+  /** The returning operation, its kind, the position of its bit, and the rank of its return. */
   #x = 0;
   #kx = 0;
   #xWord = 0;
   #xBit = 0;
   #rank = 0;
-  /** Does the effect of x not matter to anybody? */
+  /** Whether the effect of x is never observed. */
   #idle = false;
-  /** Number of configurations looked at. */
+  /** The number of configurations examined. */
   steps = 0;
 
   constructor(
@@ -91,14 +94,16 @@ export class Passage {
     return this.#chains.out;
   }
 
-  /** Empty antichains; `room`: initial number of configurations. */
+  /** Creates empty antichains with the given initial capacity. */
   newChains(room?: number): Chains {
     const chain = (): Antichain =>
       new Antichain(this.#words, this.#lost.multisets, this.#moves.register?.dead ?? -1, room);
     return { work: chain(), last: chain(), out: chain() };
   }
 
-  /** Takes these configurations past the return of x. `idle`: the effect of x does not matter to anybody. */
+  /**
+   * Advances the configurations past the return of x. `effectIrrelevant` means that the effect of x is never observed.
+   */
   run(from: Configurations, x: number, rank: number, idle: boolean): void {
     const { work, last, out } = this.#chains;
     work.clear();
@@ -111,7 +116,7 @@ export class Passage {
     for (let o = 0; o < last.end; o += stride) this.expand(last.data, o, true);
   }
 
-  /** Sets the return that the next calls work on, and the antichains that they fill. */
+  /** Selects the return that subsequent calls process, and the antichains that they fill. */
   aim(x: number, rank: number, idle: boolean, chains: Chains = this.#chains): void {
     const slot = this.#open.of.slot[x] as number;
     this.#x = x;
@@ -123,7 +128,7 @@ export class Passage {
     this.#chains = chains;
   }
 
-  /** Begins with the configurations as they are when x returns. */
+  /** Seeds the search with the configurations that exist when x returns. */
   begin({ data, end }: Configurations): void {
     const made = this.#made;
     for (let o = 0; o < end; o += SETS + made.length) {
@@ -133,7 +138,7 @@ export class Passage {
     }
   }
 
-  /** Puts the configuration in `#made` where it belongs, by what it still has to do about x. */
+  /** Routes the configuration in `#next` to an antichain according to the status of x. */
   #emit(state: number, used: number, trail: number, step: number): void {
     const made = this.#made;
     const u = this.#xWord;
@@ -154,12 +159,12 @@ export class Passage {
     }
     this.#arrive(state, used, trail, step);
     if (this.#idle) return;
-    // This is the last chance to use x for its effect.
+    // This is the last opportunity to apply x for its effect.
     made[u] = owing | bit;
     if (reset || this.#viable(state, used)) this.#push(this.#chains.last, state, used, trail, step);
   }
 
-  /** Uses each operation that could help to settle x. `mustUse`: x itself must be the last one used. */
+  /** Applies each operation that could help to settle x. If `mustUse` is set, x itself must be applied last. */
   expand(data: Int32Array, o: number, mustUse: boolean): void {
     if (data[o + DEAD] === 1) return;
     const state = data[o + STATE] as number;
@@ -179,8 +184,8 @@ export class Passage {
       if (((usable[slot >> 5] as number) & bit) === 0) continue;
       const k = of.kind[y] as number;
       const owes = ((own[slot >> 5] as number) & bit) !== 0;
-      // Operations of one kind are interchangeable: use only the one that returns first. An owing one also
-      // stands for the free ones.
+      // Operations of the same kind are interchangeable, so apply only the one that returns first. A pending operation
+      // also subsumes the free ones.
       if (this.#seenOwing[k] === look || (!owes && this.#seenFree[k] === look)) continue;
       if (owes) this.#seenOwing[k] = look;
       else this.#seenFree[k] = look;
@@ -189,7 +194,7 @@ export class Passage {
     if (this.#lost.usable) this.#expandLost(state, used, trail, mustUse);
   }
 
-  /** Uses an open operation in the configuration whose sets are in `#own`. */
+  /** Applies an open operation to the configuration whose sets are in `#current`. */
   #use(
     y: number,
     owes: boolean,
@@ -242,8 +247,8 @@ export class Passage {
   }
 
   /**
-   * Frees owing operations in `#made`: those that change nothing in this state and, after a reset, those that could
-   * have stood just before it. Returns which of the two happened.
+   * Frees the pending operations in `#next` that have no effect in this state and, after a reset, those that can be
+   * linearized just before it. Returns flags for which of the two occurred.
    */
   #settle(state: number, reset: boolean, mustUse: boolean): number {
     const made = this.#made;
@@ -263,8 +268,9 @@ export class Passage {
   }
 
   /**
-   * Is a step that does not end the sequence worth taking? One that leaves the state as it was must hide an
-   * operation. One that settles nothing, or that could be taken at any later time, must be useful at once.
+   * Returns whether an intermediate step is worth taking. A step that leaves the state unchanged must hide an
+   * operation. A step that settles nothing, or that could be taken at any later time, must enable another operation
+   * immediately.
    */
   #useful(
     before: number,
@@ -279,18 +285,18 @@ export class Passage {
     return this.#insight.leadsOn(this.#made, after, used);
   }
 
-  /** May x still become possible? */
+  /** Returns whether x can still become legal. */
   #viable(state: number, used: number): boolean {
     return this.#insight.viable(this.#made, state, used, this.#kx);
   }
 
-  /** The configuration in `#made` has settled x and passes. */
+  /** Emits the configuration in `#next`, which has settled x. */
   #arrive(state: number, used: number, trail: number, step: number): void {
     const settled = this.#insight.settled(this.#made, state, this.#x, this.#rank);
     this.#push(this.#chains.out, settled, used, trail, step);
   }
 
-  /** The configuration in `#made` still has to use x. */
+  /** Queues the configuration in `#next`, which still has to apply x. */
   #wait(state: number, used: number, trail: number, step: number): void {
     if (this.#moves.reset[this.#kx] === 1 || this.#viable(state, used))
       this.#push(this.#chains.last, state, used, trail, step);

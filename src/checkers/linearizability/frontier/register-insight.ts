@@ -1,7 +1,7 @@
 /**
- * `Insight` for registers, by the values that open operations need and write. Registers allow more than other
- * objects, and all of it is exact: values that nobody will look at again count as one, a step must gain something at
- * once, and an operation becomes possible only by the value that it needs.
+ * The `OperationIndex` for registers, keyed by the values that open operations require and write. Registers permit
+ * three extra optimizations, all of them exact: values that are never observed again are merged, a step must have an
+ * immediate benefit, and an operation is enabled only by the value that it requires.
  */
 import type { Insight } from './insight.ts';
 import type { LostOperations } from './lost-operations.ts';
@@ -9,17 +9,20 @@ import type { OpenOperations } from './open-operations.ts';
 import type { RegisterFacts } from './task.ts';
 
 export class RegisterInsight implements Insight {
-  /** Per word: the writes. */
+  /** The open writes, one word at a time. */
   readonly total: Int32Array;
   readonly #facts: RegisterFacts;
   readonly #open: OpenOperations;
   readonly #lost: LostOperations;
   readonly #words: number;
-  /** Per word: the operations that say which value is not there. */
+  /** The open operations that assert that the register does not hold some value. */
   readonly #nots: Int32Array;
-  /** Number of values for which the tables have room. */
+  /** The capacity of the tables, in values. */
   #size: number;
-  /** Per value and word: reads and writes of it, its replacements, its writers, and those that say it is not there. */
+  /**
+   * Bit sets indexed by value: its reads and writes, the operations that replace it, those that write it, and those
+   * that assert its absence.
+   */
   #same: Int32Array;
   #from: Int32Array;
   #to: Int32Array;
@@ -94,7 +97,7 @@ export class RegisterInsight implements Insight {
       : writes;
   }
 
-  /** Is there a replacement of the new value still to be used? */
+  /** Returns whether an unused operation replaces the new value. */
   leadsOn(made: Int32Array, after: number, used: number): boolean {
     if (this.#anyToDo(this.#from, made, after)) return true;
     return this.#lost.usable && this.#lost.some(used, this.#facts.needs, after);
@@ -125,7 +128,7 @@ export class RegisterInsight implements Insight {
     const slot = this.#open.of.slot[x] as number;
     for (let w = 0; w < this.#words; w++) {
       const at = state * this.#words + w;
-      // A read still looks at the value while it owes, a replacement while it is not done.
+      // A read still observes the value while it is pending, and a replacement does so until it is done.
       const reads = (this.#same[at] as number) & ~(this.total[w] as number) & (made[w] as number);
       const replaces = (this.#from[at] as number) & ~(made[this.#words + w] as number);
       const others = slot >> 5 === w ? ~(1 << (slot & 31)) : -1;
@@ -134,7 +137,7 @@ export class RegisterInsight implements Insight {
     return dead;
   }
 
-  /** Does the table have an operation for this value that is not done? */
+  /** Returns whether the table has an operation for this value that is not yet done. */
   #anyToDo(table: Int32Array, made: Int32Array, value: number): boolean {
     if (value >= this.#size) return false;
     const words = this.#words;

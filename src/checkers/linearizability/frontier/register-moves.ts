@@ -1,4 +1,6 @@
-/** The moves of a register. A state is a value id; a kind is READ, WRITE, CAS or NOT with its values. */
+/**
+ * The transitions of a register. A state is a value ID, and a kind is READ, WRITE, CAS or NOT together with its values.
+ */
 import { CAS, NOT, READ, WRITE } from '../../columns.ts';
 import type { Moves, RegisterFacts } from './task.ts';
 
@@ -10,7 +12,7 @@ export class RegisterMoves implements Moves {
   readonly total: Uint8Array;
   readonly register: RegisterFacts;
 
-  /** `kinds`: number of kinds; `lastUse` and `dead` as in `RegisterFacts`. */
+  /** `kinds` is the number of kinds. See `RegisterFacts` for `lastUse` and `dead`. */
   constructor(kinds: number, lastUse: Int32Array, dead: number) {
     this.kinds = kinds;
     this.pure = new Uint8Array(kinds);

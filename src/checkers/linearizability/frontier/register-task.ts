@@ -1,6 +1,7 @@
 /**
- * Turns a register into a task of the frontier search; states are value ids. Lost operations whose value nobody reads
- * or compares are left out. That may leave others without a reader, so it is repeated until nothing changes.
+ * Converts a register history into a task for the frontier search, with value IDs as states. Indeterminate operations
+ * whose value is never read or compared are dropped. That can leave other values unobserved, so the step repeats until
+ * it reaches a fixed point.
  */
 import { NEVER } from '../../calls.ts';
 import { CAS, type Columns, NOT, READ, WRITE, changed } from '../../columns.ts';
@@ -13,9 +14,9 @@ export function registerTask(columns: Columns): Task {
   return { n, call, ret, row, ...kinds(kept) };
 }
 
-/** Codes below this number are looked up in a table, larger ones in a map. */
+/** Codes below this limit are looked up in a table, and larger ones in a map. */
 const TABLE_MAX = 1 << 12;
-/** Shared by all tasks, one after the other; all zero between them. */
+/** A scratch table that tasks use one at a time. It is all zeros between tasks. */
 const TABLE = new Int16Array(TABLE_MAX);
 
 class KindNumbers {
@@ -24,7 +25,7 @@ class KindNumbers {
   readonly #map = new Map<number, number>();
   readonly #codes: number[] = [];
 
-  /** `size`: the number of values. */
+  /** `size` is the number of distinct values. */
   constructor(size: number) {
     this.#size = size;
     this.#small = 4 * size * size <= TABLE_MAX;
@@ -72,7 +73,10 @@ function kinds({ n, f, a, b, call, ret, size }: Columns): Pick<Task, 'kind' | 'm
   return { kind, moves };
 }
 
-/** Leaves out lost writers of values that nobody looks at; none if a failed cas says which value was *not* there. */
+/**
+ * Drops indeterminate writers of values that are never observed. Nothing is dropped if a failed cas asserts which value
+ * was *not* present.
+ */
 function dropUnseen(c: Columns): Columns {
   if (!hasLost(c)) return c;
   const looks = new Int32Array(c.size);

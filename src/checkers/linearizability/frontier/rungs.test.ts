@@ -1,4 +1,4 @@
-/** Each rung alone: it may not say what it cannot prove, and none is idle. */
+/** Each tier, run alone, must report only what it can prove and must decide some histories. */
 import { expect, test } from 'vitest';
 import { random } from '../../../base/random.ts';
 import { callsByKey } from '../../calls.ts';
@@ -45,7 +45,7 @@ test.each(Object.keys(RUNGS) as OfRegisters[])('%s', (rung) => {
   expect(counts.invalid > 100).toBe(RUNGS[rung].invalid);
 });
 
-test('one configuration at first: more near the returns that cannot be passed', () => {
+test('starts with one configuration and widens the beam near returns that cannot be passed', () => {
   const counts = { valid: 0, invalid: 0, mended: 0 };
   const family = registerFamily(3, 1);
   const shape = { operationsMin: 6, operationsMax: 9, processesMax: 5 };

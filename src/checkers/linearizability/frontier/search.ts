@@ -1,7 +1,7 @@
 /**
- * Frontier search: walks the returns in time order with a `Frontier`. If a return cannot be passed, the search goes
- * back to a checkpoint and keeps more configurations for a stretch before that return. Where lost operations are used
- * only when needed, it also allows them there.
+ * The frontier search, which processes returns in time order with a `Frontier`. If a return cannot be passed, it
+ * backtracks to a checkpoint and widens the beam for a window before that return. In the `when needed` mode, it also
+ * enables indeterminate operations in that window.
  */
 import { NEVER } from '../../calls.ts';
 import { Frontier } from './frontier.ts';
@@ -12,21 +12,27 @@ import type { Task } from './task.ts';
 import { Timeline } from './timeline.ts';
 import { type Step, Trails } from './trails.ts';
 
-/** How lost operations are used. `when needed`: near returns that need them; `freely`: any number of times. */
+/**
+ * How indeterminate operations are applied. `when needed` applies them only near returns that require it, and `freely`
+ * applies them any number of times.
+ */
 export type Lost = 'never' | 'when needed' | 'freely' | 'once';
 
 export interface SearchOptions extends FrontierLimits {
   readonly lost: Lost;
-  /** Configurations kept after a return (Infinity: all): first at every one, then where that was not enough. */
+  /**
+   * The beam widths, where Infinity keeps all configurations. The first applies at every return, and the others where
+   * it was insufficient.
+   */
   readonly beams: readonly number[];
   readonly comparison: Comparison;
-  /** Record how configurations came about. */
+  /** Whether to record the steps that led to each configuration. */
   readonly trails: boolean;
 }
 
 export type Searched =
   | { readonly type: 'survived'; readonly path: readonly Step[] }
-  /** No configuration passed the return of `at`. `cut`: some had been dropped before. */
+  /** No configuration passed the return of `at`. `cut` means that some had been dropped earlier. */
   | {
       readonly type: 'died';
       readonly at: number;
@@ -40,12 +46,12 @@ export type Searched =
       readonly open: number;
     };
 
-/** Number of returns between two checkpoints, and the largest number of checkpoints. */
+/** The number of returns between checkpoints, and the maximum number of checkpoints. */
 const CHECKPOINT_EVERY = 16;
 const CHECKPOINTS_MAX = 400;
 
 interface Checkpoint {
-  /** The return before which it was taken: its rank and its number. */
+  /** The rank and the index of the return that follows the checkpoint. */
   readonly rank: number;
   readonly number: number;
   readonly data: Int32Array;
@@ -58,7 +64,7 @@ export class Search {
   readonly #frontier: Frontier;
   #returns = 0;
   readonly #effort: Effort;
-  /** Number of the first return at which configurations were dropped. */
+  /** The index of the first return at which configurations were dropped. */
   #firstCut = Infinity;
   readonly #checkpoints: Checkpoint[] = [];
 
@@ -121,7 +127,7 @@ export class Search {
     return true;
   }
 
-  /** Were any configurations dropped? Then it proves nothing if none is left. */
+  /** Whether any configurations were dropped, in which case an empty frontier proves nothing. */
   get #cut(): boolean {
     return this.#firstCut !== Infinity;
   }
@@ -140,17 +146,16 @@ export class Search {
   #checkpoint(rank: number): void {
     const latest = this.#checkpoints.at(-1)?.number ?? -CHECKPOINT_EVERY;
     if (this.#returns < latest + CHECKPOINT_EVERY) return;
-    // A single configuration is never dropped. If going back only helps by keeping more, no checkpoint is
-    // needed here.
+    // A single configuration is never dropped, so a checkpoint here is useless if backtracking only widens the beam.
     const narrow = this.#frontier.now.width === 1 && this.#options.lost !== 'when needed';
     if (narrow && latest >= 0) return;
     const data = this.#frontier.now.copy();
     this.#checkpoints.push({ rank, number: this.#returns, data });
-    // The first checkpoint is kept: from there everything can be searched again.
+    // Keep the first checkpoint so that the whole history can be searched again.
     if (this.#checkpoints.length > CHECKPOINTS_MAX) this.#checkpoints.splice(1, 1);
   }
 
-  /** Goes back to a checkpoint to try more before this return. Undefined: that would not help. */
+  /** Backtracks to a checkpoint to retry this return with more effort. Returns undefined if that cannot help. */
   #goBack(rank: number): number | undefined {
     const whenNeeded = this.#options.lost === 'when needed' && this.#timeline.lost.kinds.length > 0;
     if (!whenNeeded && !this.#cut) return undefined;

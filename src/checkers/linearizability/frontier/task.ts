@@ -1,55 +1,61 @@
 /**
- * The input of the frontier search: the operations of one part as a struct of arrays, and the object as a table of
- * moves between states that are small integers.
+ * The input of the frontier search: the operations of one key or part as a struct of arrays, and the object as a
+ * transition table over integer states.
  */
 import { NEVER } from '../../calls.ts';
 
-/** The object. A *kind* is an operation with its arguments and result; operations of one kind are interchangeable. */
+/**
+ * The object's transition table. A *kind* is an operation with its arguments and result. Operations of the same kind
+ * are interchangeable.
+ */
 export interface Moves {
   readonly init: number;
   readonly kinds: number;
-  /** The state after; -1: the operation is not possible in this state. */
+  /** Returns the next state, or -1 if the operation is illegal in this state. */
   step(state: number, kind: number): number;
-  /** Per kind: does it never change the state? */
+  /** Whether each kind always leaves the state unchanged. */
   readonly pure: Uint8Array;
-  /** Per kind: is it possible in every state, with the same state after it each time? */
+  /** Whether each kind is legal in every state and always produces the same state. */
   readonly reset: Uint8Array;
-  /** Per kind: is it possible in every state? */
+  /** Whether each kind is legal in every state. */
   readonly total: Uint8Array;
-  /** May the kind still become possible after this state? False only if it never can. */
+  /** Returns false only if the kind can never become legal after this state. */
   viable?(state: number, kind: number): boolean;
-  /** Only for registers, whose states are values: more about their operations. */
+  /** Additional facts that are available for registers, whose states are values. */
   readonly register?: RegisterFacts;
 }
 
 export interface RegisterFacts {
-  /** Per kind: the only value with which it is possible; -1: any. */
+  /** The value that each kind requires, or -1 if it accepts any. */
   readonly needs: Int32Array;
-  /** Per kind: the value that it writes; -1: none. */
+  /** The value that each kind writes, or -1 if it writes none. */
   readonly makes: Int32Array;
-  /** Per kind: the only value with which it is not possible; -1: none. */
+  /** The one value with which each kind is illegal, or -1 if there is none. */
   readonly refuses: Int32Array;
-  /** Per value: rank of the last call that reads or compares it; -1: none; NEVER: one with unknown outcome. */
+  /**
+   * For each value, the rank of the last invocation that reads or compares it. It is -1 if there is none, and NEVER if
+   * one is indeterminate.
+   */
   readonly lastUse: Int32Array;
-  /** One state for all values that nobody will look at again; -1: it may not be used. */
+  /** The state that represents all values that are never observed again, or -1 if this optimization is disabled. */
   readonly dead: number;
 }
 
-/** Operations in the order of their calls. */
+/** The operations in invocation order. */
 export interface Task {
   readonly n: number;
   readonly kind: Int32Array;
-  /** Ranks of events; `ret` is NEVER where the outcome is unknown. */
+  /** The event ranks of the invocation and the return. `ret` is NEVER for an indeterminate operation. */
   readonly call: Int32Array;
   readonly ret: Int32Array;
-  /** Index of the operation among the calls of the part. */
+  /** The index of each operation among the original calls. */
   readonly row: Int32Array;
   readonly moves: Moves;
-  /** The effects of its operations are observed late, so it is searched depth first. */
+  /** Whether effects are observed late, in which case the search is depth-first. */
   readonly late?: boolean;
 }
 
-/** Is there any operation with unknown outcome? */
+/** Returns whether any operation is indeterminate. */
 export function hasLost({ ret }: Pick<Task, 'ret'>): boolean {
   return ret.includes(NEVER);
 }

@@ -1,4 +1,4 @@
-/** The events of a task in the order in which they happened, and the operations that are open where a search stands. */
+/** The events of a task in time order, and the operations that are open at the search's current position. */
 import { NEVER } from '../../calls.ts';
 import { LostOperations, lostOf } from './lost-operations.ts';
 import { type Comparison, Multisets } from './multisets.ts';
@@ -6,15 +6,20 @@ import { OpenOperations } from './open-operations.ts';
 import type { Task } from './task.ts';
 
 export class Timeline {
-  /** Per rank: the operation × 2, plus 1 for its return; -1: no event. */
+  /**
+   * The event at each rank, encoded as twice the operation index plus 1 for a return. -1 means that there is no event.
+   */
   readonly events: Int32Array;
   readonly open: OpenOperations;
   readonly lost: LostOperations;
   readonly #ret: Int32Array;
-  /** Per lost operation: the number of its kind; -1: it changes nothing. */
+  /** The kind number of each indeterminate operation, or -1 if it has no effect. */
   readonly #lostNumber: Int32Array;
 
-  /** `comparison`: of the lost operations that were used; undefined: it is not noted which. */
+  /**
+   * `comparison` applies to the multisets of indeterminate operations used. If it is undefined, their use is not
+   * tracked.
+   */
   constructor(task: Task, comparison: Comparison | undefined) {
     const { numberOf, kinds } = lostOf(task);
     const counted = comparison !== undefined && kinds.length > 0;
@@ -28,13 +33,13 @@ export class Timeline {
     this.#lostNumber = numberOf;
   }
 
-  /** Counts the call of a lost operation; -1 when the search goes back before it. */
+  /** Counts the invocation of an indeterminate operation. `by` is -1 when the search backtracks past it. */
   lose(op: number, by: 1 | -1): void {
     const number = this.#lostNumber[op] as number;
     if (number !== -1) this.lost.count(number, by);
   }
 
-  /** Undoes the events from `to` up to the one before `rank`. */
+  /** Undoes the events from rank `to` up to but excluding `rank`. */
   rewind(rank: number, to: number): void {
     for (let r = rank - 1; r >= to; r--) {
       const code = this.events[r] as number;
@@ -61,7 +66,7 @@ function eventsOf({ n, call, ret }: Task): Int32Array {
   return events;
 }
 
-/** Gives each operation with a known outcome a slot. */
+/** Assigns a slot to each operation with a known outcome. */
 function openOperations({ n, kind, ret }: Task, events: Int32Array): OpenOperations {
   const slot = new Int32Array(n);
   const free: number[] = [];

@@ -1,12 +1,15 @@
 /**
- * Records how each configuration came about, as a tree in which each step points to the one before it. Only branches
- * that lead to configurations still in use are kept.
+ * Records how each configuration was reached, as a tree in which each step points to its predecessor. Only branches
+ * that lead to live configurations are kept.
  */
 
-/** Ints of a step: the one before it, its operation, its return. */
+/** The number of integers per step: its predecessor, its operation and its return. */
 const STEP = 3;
 
-/** An operation that was used (-1 - number: a lost one), and the rank of the return that needed it. */
+/**
+ * An applied operation and the rank of the return that required it. An indeterminate operation is encoded as -1 minus
+ * its kind number.
+ */
 export interface Step {
   readonly operation: number;
   readonly at: number;
@@ -15,7 +18,7 @@ export interface Step {
 export class Trails {
   #steps = new Int32Array(STEP * 1024);
   #count = 0;
-  /** Drop unused steps when there are more than this. */
+  /** The step count at which the next garbage collection is due. */
   #next = 1 << 20;
 
   get bytes(): number {
@@ -26,7 +29,7 @@ export class Trails {
     return this.#count > this.#next;
   }
 
-  /** Adds a step after `parent` (-1: it is the first one). */
+  /** Adds a step after `parent`, which is -1 for the first step. */
   push(parent: number, operation: number, at: number): number {
     const id = this.#count++;
     if (this.#count * STEP > this.#steps.length) {
@@ -40,7 +43,7 @@ export class Trails {
     return id;
   }
 
-  /** The steps that led to this one, first to last. */
+  /** Returns the steps that led to this one, in order. */
   path(id: number): Step[] {
     const path: Step[] = [];
     for (let step = id; step !== -1; step = this.#steps[step * STEP] as number)
@@ -51,7 +54,7 @@ export class Trails {
     return path.toReversed();
   }
 
-  /** Forgets the steps that lead to none of these. Returns the new id of each old one (-1: forgotten). */
+  /** Discards the steps that lead to none of `ids`. Returns the new ID of each step, or -1 if it was discarded. */
   keep(ids: Iterable<number>): Int32Array {
     const renamed = new Int32Array(this.#count).fill(-1);
     for (const id of ids)

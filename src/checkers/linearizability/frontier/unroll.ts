@@ -1,13 +1,13 @@
 /**
- * Builds an order of all operations from those that a search used for their effect. Every other operation is put at
- * the first moment at which it changes nothing, or just before the write that hides it.
+ * Builds a full linearization from the operations that a search applied for their effect. Every other operation is
+ * inserted at the first point where it has no effect, or just before the write that hides it.
  */
 import { NEVER } from '../../calls.ts';
 import { lostOf } from './lost-operations.ts';
 import type { Task } from './task.ts';
 import type { Step } from './trails.ts';
 
-/** Rows in the order of one linearization. `path`: the operations used. */
+/** Returns the rows in linearization order. `path` lists the applied operations. */
 export function unroll(task: Task, path: readonly Step[]): number[] {
   return new Unroll(task, path).order();
 }
@@ -15,7 +15,7 @@ export function unroll(task: Task, path: readonly Step[]): number[] {
 class Unroll {
   readonly #task: Task;
   readonly #path: readonly Step[];
-  /** Which operations the path uses; and the lost operations of each kind, in the order of their calls. */
+  /** Flags for the operations in the path, and the indeterminate operations of each kind in invocation order. */
   readonly #inPath: Uint8Array;
   readonly #lost: readonly number[][];
   readonly #waiting = new Set<number>();
