@@ -233,7 +233,7 @@ function broken(error: NodeJS.ErrnoException, progress: CheckProgress | undefine
 /** Describes where the search was when it was terminated, as a sentence with a leading space. */
 function placeText(progress: CheckProgress | undefined): string {
   if (progress?.event === undefined) return '';
-  const { key, event, width } = progress;
+  const { key, event, width = 0 } = progress;
   const where = key === undefined ? 'The' : `On key ${key}, the`;
   return ` ${where} search was stuck at event ${event}, with ${plural(width, 'concurrent operation')}.`;
 }
