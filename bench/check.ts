@@ -1,13 +1,17 @@
 /**
  * Measures checker speed and compares it with Porcupine on the same histories in the same run.
  *
- *     node bench/check.ts [--sizes 10000,100000,1000000,10000000] [--rows unique,small,keys]
- *         [--clients 5,10,30,100] [--lost 0,10,50] [--command] [--porcupine PATH] [--limit 20]
+ *     node bench/check.ts [--sizes 10000,100000,1000000,10000000]
+ *         [--rows unique,small,keys,list-append,rw-register] [--clients 5,10,30,100] [--lost 0,10,50]
+ *         [--levels serial,rc] [--porcupine PATH] [--limit 20]
  *
  * The columns are: the wall time of the check alone on one core in a cold process; its CPU time, including JIT compiler
  * threads; the best warm time of three; the warm slowdown caused by indeterminate operations; the CPU time for reading;
- * peak memory; Porcupine's wall time and its ratio to our cold and warm times; and the load average. `--command` also
- * times the whole command, including reading.
+ * peak memory; Porcupine's wall time and its ratio to our cold and warm times; and the load average. Transaction
+ * rows also show the CPU time including verification and the self-check. `command.ts` times the whole command.
+ *
+ * Transactional histories have 1–4 micro-operations per transaction, 10 active keys, at most 32 writes per key, 20
+ * clients, 0.2% crashes and 1% aborts. They come from a serial store (valid) and from a read-committed store.
  *
  * PATH (or HERMES_PORCUPINE) must accept `-init V -limit SECONDS FILE` and print one JSON line with `valid`, `checkMs`
  * (wall time) and `heapSysMB`. It runs only on multi-key histories and on histories of up to 100,000 operations,
@@ -21,30 +25,38 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { type Shape, writeHistory } from './check-histories.ts';
 import { workingPorcupine } from './porcupine.ts';
+import { checkPacked } from '../src/checkers/check-packed.ts';
+import { judgeTxns } from '../src/checkers/elle/judge-transactions.ts';
+import type { Level } from '../src/checkers/elle/store.case.ts';
+import type { Verdict } from '../src/checkers/verdict.ts';
+import { readPacked } from '../src/history/columnar/read-packed.ts';
+import { isTxnKind } from '../src/history/columnar/txns.ts';
+import { writeTxns } from './txn-histories.ts';
 
-const COMMAND = fileURLToPath(new URL('../bin/run.js', import.meta.url));
-const ONE = fileURLToPath(new URL('./check-one.ts', import.meta.url));
 /** Above this number of operations on one key, Porcupine needs gigabytes of memory. */
 const PORCUPINE_MAX = 100_000;
 
 const { values: flags } = parseArgs({
   options: {
     sizes: { type: 'string', default: '10000,100000,1000000' },
-    rows: { type: 'string', default: 'unique,small,keys' },
+    rows: { type: 'string', default: 'unique,small,keys,list-append,rw-register' },
     clients: { type: 'string', default: '5,10,30,100' },
     lost: { type: 'string', default: '0,10,50' },
     porcupine: { type: 'string', default: process.env['HERMES_PORCUPINE'] ?? '' },
     limit: { type: 'string', default: '20' },
-    command: { type: 'boolean', default: false },
+    levels: { type: 'string', default: 'serial,rc' },
+    // Each row is measured in a fresh process, which is started with this flag.
+    measure: { type: 'string' },
   },
 });
 
 const porcupine = workingPorcupine(flags.porcupine);
+const rows = flags.rows.split(',');
 const numbers = (text: string): number[] => text.split(',').map(Number);
 
 function* shapes(): Iterable<Shape> {
   for (const operations of numbers(flags.sizes))
-    for (const row of flags.rows.split(',')) {
+    for (const row of rows.filter((name) => !isTxnKind(name))) {
       const many = row === 'keys';
       for (const values of many ? [0, 5] : [row === 'small' ? 5 : 0])
         for (const clients of many ? [30] : numbers(flags.clients)) {
@@ -60,17 +72,6 @@ function* shapes(): Iterable<Shape> {
             };
         }
     }
-}
-
-interface One {
-  readonly valid: boolean | null;
-  readonly checker: string;
-  readonly readCpuMs: number;
-  readonly checkCpuMs: number;
-  readonly checkWallMs: number;
-  readonly warmCpuMs: number;
-  readonly warmWallMs: number;
-  readonly maxRssMb: number;
 }
 
 interface Peer {
@@ -112,19 +113,8 @@ function peerOf(path: string, { operations, keys }: Shape, own: readonly number[
   return [`${seconds} s, ${found.heapSysMB} MB`, ...ratios(found.checkMs)];
 }
 
-/** Returns the wall time of the whole command, in seconds. */
-function commandOf(path: string): string {
-  if (!flags.command) return '–';
-  const began = performance.now();
-  const { status } = spawnSync(process.execPath, [COMMAND, 'check', '--verdict-only', path], {
-    stdio: 'ignore',
-  });
-  const seconds = ((performance.now() - began) / 1000).toFixed(2);
-  return status === 0 ? seconds : `${seconds} (${status})`;
-}
-
 const HEAD = [
-  ...['history', 'cold ms', 'cpu ms', 'warm ms', '× lost', 'read ms', 'MB', 'total s'],
+  ...['history', 'cold ms', 'cpu ms', 'warm ms', '× lost', 'read ms', 'MB', 'proof ms'],
   ...['porcupine (wall)', '÷ cold', '÷ warm', 'load', 'by'],
 ];
 const WIDTHS = [-46, 9, 8, 9, 8, 9, 7, 9, 19, 8, 8, 6, 0];
@@ -155,31 +145,83 @@ function timesPlain(shape: Shape, warmMs: number): string {
   return shape.lostPermille === 0 || without === undefined ? '–' : (warmMs / without).toFixed(1);
 }
 
-function row(shape: Shape, path: string): string[] {
-  writeHistory(path, shape);
-  const one = lastJson<One>(process.execPath, [ONE, path, '4'], 600);
-  const ms = (x: number | undefined): string => (x === undefined ? '?' : x.toFixed(x < 10 ? 1 : 0));
-  const { checkWallMs: cold = Number.NaN, warmWallMs: warm = Number.NaN } = one ?? {};
-  return [
-    nameOf(shape),
-    ...[cold, one?.checkCpuMs, warm].map(ms),
-    timesPlain(shape, warm),
-    ...[one?.readCpuMs, one?.maxRssMb].map(ms),
-    commandOf(path),
-    ...peerOf(path, shape, [cold, warm]),
-    (loadavg()[0] as number).toFixed(1),
-    `${one?.valid === true ? '' : 'NOT VALID '}${one?.checker ?? 'failed'}`,
-  ];
+async function timed<T>(work: () => T | Promise<T>) {
+  const [before, began] = [process.cpuUsage(), performance.now()];
+  const result = await work();
+  const { user, system } = process.cpuUsage(before);
+  return { cpuMs: (user + system) / 1000, wallMs: performance.now() - began, result };
 }
 
-const dir = mkdtempSync(join(tmpdir(), 'hermes-bench-'));
-try {
+async function measure(path: string) {
+  const read = await timed(() => readPacked(path));
+  const history = read.result;
+  if (history === undefined) throw new Error(`${path} is not supported by the columnar reader`);
+  const { txns } = history;
+  const check = (verdictOnly: boolean): Verdict | undefined =>
+    txns === undefined ? checkPacked(history, { verdictOnly }) : judgeTxns(txns, { verdictOnly });
+  const cold = await timed(() => check(true));
+  let warmMs = Infinity;
+  for (let i = 0; i < 3; i++) warmMs = Math.min(warmMs, (await timed(() => check(true))).wallMs);
+  const proof = txns && (await timed(() => check(false)));
+  return {
+    coldMs: cold.wallMs,
+    cpuMs: cold.cpuMs,
+    warmMs,
+    readMs: read.cpuMs,
+    proofMs: proof?.cpuMs,
+    memoryMb: process.resourceUsage().maxRSS / 1024,
+    verdict: describeVerdict((proof ?? cold).result),
+  };
+}
+
+function describeVerdict(verdict: Verdict | undefined): string {
+  if (verdict === undefined) return 'failed';
+  const { valid, checker, consistency } = verdict;
+  if (valid === 'unknown') return `NOT DECIDED ${checker}`;
+  if (consistency === undefined) return valid ? checker : `NOT VALID ${checker}`;
+  if (verdict.valid === true) return verdict.serialOrder ? 'valid, proved' : 'valid, NOT PROVED';
+  return Object.entries(consistency.found)
+    .map((entry) => entry.join(' '))
+    .join(', ');
+}
+
+/** Measures the history at `path` in a fresh process. `shape` is given for register histories. */
+function printRow(name: string, path: string, shape?: Shape): void {
+  const args = [fileURLToPath(import.meta.url), '--measure', path];
+  const result = lastJson<Awaited<ReturnType<typeof measure>>>(process.execPath, args, 600);
+  const ms = (x: number | undefined): string => (x === undefined ? '–' : x.toFixed(x < 10 ? 1 : 0));
+  const { coldMs = Number.NaN, warmMs = Number.NaN } = result ?? {};
+  print([
+    name,
+    ...[coldMs, result?.cpuMs, warmMs].map(ms),
+    shape ? timesPlain(shape, warmMs) : '–',
+    ...[result?.readMs, result?.memoryMb, result?.proofMs].map(ms),
+    ...(shape ? peerOf(path, shape, [coldMs, warmMs]) : ['–', '–', '–']),
+    (loadavg()[0] as number).toFixed(1),
+    result?.verdict ?? 'failed',
+  ]);
+  unlinkSync(path);
+}
+
+function printTable(path: string): void {
   print(HEAD);
   for (const shape of shapes()) {
-    const path = join(dir, 'history.jsonl');
-    print(row(shape, path));
-    unlinkSync(path);
+    writeHistory(path, shape);
+    printRow(nameOf(shape), path, shape);
   }
-} finally {
-  rmSync(dir, { recursive: true, force: true });
+  for (const kind of rows.filter(isTxnKind))
+    for (const level of flags.levels.split(',') as Level[])
+      for (const count of numbers(flags.sizes)) {
+        writeTxns(path, kind, level, count);
+        printRow(`${count / 1000}k, ${kind}, ${level}`, path);
+      }
 }
+
+if (flags.measure === undefined) {
+  const dir = mkdtempSync(join(tmpdir(), 'hermes-bench-'));
+  try {
+    printTable(join(dir, 'history.jsonl'));
+  } finally {
+    rmSync(dir, { recursive: true, force: true });
+  }
+} else console.log(JSON.stringify(await measure(flags.measure)));

@@ -3,14 +3,19 @@
  * only parses the file into columns.
  *
  *     npm run build && node bench/command.ts [--operations 1000000] [--rounds 5] [--porcupine PATH]
+ *     npm run build && node bench/command.ts --large FILE --operations 5e7 [--keys 5000] [--at-once KEYS]
  *
  * The table shows the minimum CPU time in seconds over several interleaved rounds, because that is least sensitive to
  * other load, and the ratio of `hermes check` to each baseline. The last column is the wall time and its ratio to the
  * ceiling. PATH (or HERMES_PORCUPINE) is invoked as in `check.ts`. It runs once, and only on multi-key histories,
  * because it does not finish on one key with 30 clients.
+ *
+ * `--large` instead measures the time and memory for one EDN history with 30 clients. FILE is generated if it does not
+ * exist (compressed if it ends in .gz) and kept, because generating it takes longer than checking it. `--at-once` limits
+ * the number of active keys, as Jepsen tests do.
  */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, statSync } from 'node:fs';
 import { cpus, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -25,6 +30,9 @@ const here = (path: string): string => fileURLToPath(new URL(path, import.meta.u
 const { values: flags } = parseArgs({
   options: {
     operations: { type: 'string', default: '1000000' },
+    large: { type: 'string' },
+    keys: { type: 'string', default: '5000' },
+    'at-once': { type: 'string' },
     rounds: { type: 'string', default: '5' },
     porcupine: { type: 'string', default: process.env['HERMES_PORCUPINE'] ?? '' },
   },
@@ -80,7 +88,7 @@ function measure(row: Row, path: string): string[] {
   row.write(path);
   const initial = row.keys === undefined ? [] : ['--init', '0'];
   const own = (): number =>
-    cpuOf(process.execPath, [here('../bin/run.js'), 'check', '--no-page', ...initial, path]);
+    cpuOf(process.execPath, [here('../bin/run.js'), 'check', '--no-report', ...initial, path]);
   // Exclude Node's startup time, which makes the baseline stricter.
   const ceiling = (): number => {
     const { stdout } = spawnSync(process.execPath, [here('./ceiling.ts'), path], {
@@ -109,15 +117,42 @@ function measure(row: Row, path: string): string[] {
 const print = (cells: readonly string[]): void =>
   console.log(cells.map((cell, i) => (i === 0 ? cell.padEnd(24) : cell.padStart(16))).join(''));
 
+/** A module preloaded into the command that reports the resource usage of all threads on exit. */
+const METER = `data:text/javascript,
+  import { writeSync } from 'node:fs';
+  import { isMainThread } from 'node:worker_threads';
+  if (isMainThread) process.on('exit', () => writeSync(3, JSON.stringify(process.resourceUsage())));`;
+
+function measureLarge(path: string): string {
+  const [keys, keysAtOnce] = [Number(flags.keys), Number(flags['at-once'] ?? flags.keys)];
+  const shape = { operations, clients: 30, values: 0, lostPermille: 0, keys, keysAtOnce };
+  if (!existsSync(path)) writeHistory(path, { ...shape, notation: 'edn' });
+  const began = performance.now();
+  const { status, signal, output } = spawnSync(
+    process.execPath,
+    ['--import', METER, here('../bin/run.js'), 'check', '--init', '0', path],
+    { stdio: ['ignore', 'inherit', 'inherit', 'pipe'], encoding: 'utf8' },
+  );
+  if (status !== 0) throw new Error(`hermes check exited with ${status ?? signal}`);
+  const used = JSON.parse(output[3] as string) as NodeJS.ResourceUsage;
+  return [
+    `${(statSync(path).size / 1e9).toFixed(1)} GB in ${Math.round((performance.now() - began) / 1e3)} s`,
+    `${Math.round((used.userCPUTime + used.systemCPUTime) / 1e6)} s of CPU`,
+    `${Math.round(used.maxRSS / 1024)} MB of memory`,
+  ].join(', ');
+}
+
 const dir = mkdtempSync(join(tmpdir(), 'hermes-bench-'));
 try {
   console.log(`${operations} operations; ${cpus().length} cores, ${cpus()[0]?.model}`);
-  print(['history', 'hermes check', 'ceiling', 'Porcupine', 'elapsed']);
-  for (const row of rows()) {
-    const path = join(dir, row.file);
-    print(measure(row, path));
-    rmSync(path);
-  }
+  if (flags.large === undefined) {
+    print(['history', 'hermes check', 'ceiling', 'Porcupine', 'elapsed']);
+    for (const row of rows()) {
+      const path = join(dir, row.file);
+      print(measure(row, path));
+      rmSync(path);
+    }
+  } else console.log(measureLarge(flags.large));
 } finally {
   rmSync(dir, { recursive: true, force: true });
 }

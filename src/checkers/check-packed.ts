@@ -15,11 +15,11 @@ import { type Conflict, culpritRow, rowsOf } from './linearizability/conflict.ts
 import { type Planting, plantInOrder, plantInto, plantingOrder } from './linearizability/power.ts';
 import type { Reached } from './linearizability/wgl.ts';
 import type { CheckProgress } from './linearizable.ts';
-import { isModelName } from './models/models.ts';
 import { type PackedKey, packedColumns } from './packed-columns.ts';
 import { suspectRows } from './packed-suspects.ts';
 import { type Undecided, gaveUp } from './undecided.ts';
 import type { Anomaly, Verdict } from './verdict.ts';
+import { decline, unlessDeclined } from './decline.ts';
 
 /** Invalid keys are reread in full for their explanation, up to this many operations in total. */
 const EXPLAIN_MAX = 100_000;
@@ -43,31 +43,34 @@ export interface PackedRequest extends CheckRequest {
 
 /** Returns the verdict, or undefined if the history needs the general checker. */
 export function checkPacked(history: PackedHistory, request: PackedRequest): Verdict | undefined {
-  const check = packedCheck(history, request);
-  if (check === undefined) return undefined;
-  for (const key of check.searches()) check.take(key, check.search(key));
-  return check.verdict();
+  return unlessDeclined(() => {
+    const check = packedCheck(history, request);
+    for (const key of check.searches()) check.take(key, check.search(key));
+    return check.verdict();
+  });
 }
 
-/** Prepares the check, or returns undefined if the history cannot be checked in columnar form. */
-export function packedCheck(
-  history: PackedHistory,
-  request: PackedRequest,
-): PackedCheck | undefined {
+/** Prepares the check, or declines if the history cannot be checked in columnar form. */
+export function packedCheck(history: PackedHistory, request: PackedRequest): PackedCheck {
   const { algorithm = 'auto', verify, partial = false } = request;
   const checkers = request.checkers ?? checksOf(history.header);
   const model = request.model ?? history.header.model;
-  if (typeof model === 'object' || algorithm === 'wgl' || verify === true) return undefined;
-  if (model !== undefined && !(isModelName(model) && REGISTERS.includes(model))) return undefined;
-  if (checkers?.includes('linearizable') === false) return undefined;
-  if (history.n === 0 && !partial) return undefined;
-  if (checkers?.some((name) => name !== 'linearizable' && name !== 'divergent')) return undefined;
+  if (algorithm === 'wgl') decline('--algorithm wgl was given');
+  if (verify === true) decline('--verify was given');
+  if (typeof model === 'object' || (model !== undefined && !REGISTERS.includes(model)))
+    decline('the model is not a register');
+  if (checkers?.includes('linearizable') === false) decline('linearizability was not requested');
+  if (checkers?.some((name) => name !== 'linearizable' && name !== 'divergent'))
+    decline('additional checkers were requested');
+  if (history.n === 0 && !partial) decline('the history has no operations');
   const initial = request.initial ?? history.header.initial ?? null;
-  const keys = packedColumns(history, initial, request, request.last);
-  if (keys === undefined) return undefined;
-  if (!partial && !keys.some(({ columns }) => looks(columns))) return undefined;
+  const keys =
+    packedColumns(history, initial, request, request.last) ??
+    decline('not all operations are register operations');
+  if (!partial && !keys.some(({ columns }) => looks(columns)))
+    decline('no operation observed a value');
   const sampled = checkers?.includes('divergent') !== false && history.final.length > 0;
-  if (sampled && !agree(history)) return undefined;
+  if (sampled && !agree(history)) decline('the replica samples differ');
   const ask = { algorithm, limits: request.limits ?? {}, prove: request.verdictOnly !== true };
   return new PackedCheck(history, keys, request, ask, sampled);
 }
@@ -183,10 +186,9 @@ export class PackedCheck {
     return { done: this.#done, of: this.keys.length, key: this.#key(key).key, event, width };
   }
 
-  /** Returns the verdict after all keys are checked, or undefined if the history needs the general checker. */
+  /** Returns the verdict on the keys checked so far, or undefined if they need the general checker. */
   verdict(): Verdict | undefined {
-    const sum = this.sum();
-    return sum && verdictOf(sum, this.told);
+    return unlessDeclined(() => verdictOf(this.sum(), this.told));
   }
 
   /** The context that is needed, in addition to the summary, to build a verdict. */
@@ -197,8 +199,8 @@ export class PackedCheck {
     return { reads, silent, sampled, unplanted: !this.#ask.prove };
   }
 
-  /** Summarizes the keys checked so far, or returns undefined if they need the general checker. */
-  sum(): KeySum | undefined {
+  /** Summarizes the keys checked so far, or declines if the result cannot be verified. */
+  sum(): KeySum {
     const sum = emptySum(this.#history.n, this.keys.length);
     const { initial = this.#history.header.initial ?? null } = this.#request;
     sum.beganEmpty = initial === null && this.keys.some(replacesFirst);
@@ -210,7 +212,7 @@ export class PackedCheck {
       if (answer.type === 'invalid') wrong.push([key, answer.conflict]);
       else if (answer.type === 'undecided' || answer.type === 'lost')
         sum.undecided.push(this.#undecided(key, answer));
-      else if (answer.type !== 'valid') return undefined;
+      else if (answer.type !== 'valid') decline('the result for a key could not be verified');
     }
     if (wrong.length > 0) return { ...sum, anomalies: this.#anomalies(wrong) };
     if (sum.undecided.length > 0 || !this.#ask.prove) return sum;
@@ -219,7 +221,8 @@ export class PackedCheck {
       const { columns } = this.#key(key);
       return known ?? plantInto({ by, answer: { type: 'valid', order: [] }, columns });
     });
-    return power.found < power.planted ? undefined : { ...sum, ...power };
+    if (power.found < power.planted) decline('the self-check missed a violation');
+    return { ...sum, ...power };
   }
 
   #key(key: number): PackedKey {

@@ -65,6 +65,11 @@ export function reportText(
 ): string {
   const { verdict, shown } = checked;
   const more: Line[] = document.notes.map((note): Line => ['note', note]);
+  if (verbose)
+    more.push([
+      'fast path',
+      checked.declined === undefined ? 'used' : `not used: ${checked.declined}`,
+    ]);
   if (tryLine !== undefined) more.push(['try', tryLine]);
   more.push(['file', located.pipe ?? shownPath(located.history)]);
   if (page !== undefined) more.push(['report', shownPath(page)]);

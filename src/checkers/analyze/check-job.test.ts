@@ -102,3 +102,21 @@ test('checks transactions in columnar form and reports anomalies with their even
   expect(answer.shown.events).toHaveLength(4);
   expect(answer.notes).toContain('model: list-append (inferred from the operations)');
 });
+
+test.each([
+  ['write', {}, undefined],
+  ['write', { verify: true }, '--verify was given'],
+  ['write', { checkers: ['linearizable', 'stats'] }, 'additional checkers were requested'],
+  ['add', {}, 'not all operations are register operations'],
+])('names the reason for leaving the fast path: %s with %j', async (f, request, reason) => {
+  const lines = [
+    { hermes: 1, initial: 0 },
+    { process: 0, type: 'invoke', f, key: 1, value: 1 },
+    { process: 0, type: 'ok', f, key: 1, value: 1 },
+    { process: 0, type: 'invoke', f: 'read', key: 1, value: null },
+    { process: 0, type: 'ok', f: 'read', key: 1, value: 1 },
+  ];
+  const result = await checked(lines.map((line) => `${JSON.stringify(line)}\n`).join(''), request);
+  if (result instanceof UserError) throw result;
+  expect([result.verdict.valid, result.declined]).toEqual([true, reason]);
+});

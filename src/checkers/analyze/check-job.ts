@@ -14,36 +14,44 @@ import { RegisterCheck, modelNote } from './check-registers.ts';
 import type { Helpers } from './key-team.ts';
 import { withoutOrder } from './reading-notes.ts';
 import { isPath } from './user-modules.ts';
+import { decline, Declined } from '../decline.ts';
 
 type OnProgress = (progress: CheckProgress) => void;
 
-/** Reads and checks the history, using `helpers` as additional threads. Throws a `UserError` for invalid input. */
+/**
+ * Reads and checks the history, using `helpers` as additional threads. This is the only place that chooses between the
+ * fast path and the general checker. Throws a `UserError` for invalid input.
+ */
 export async function checkJob(
   job: CheckJob,
   onProgress: OnProgress = () => {},
   helpers?: Helpers,
 ): Promise<Checked> {
   let oddLine: number | undefined;
-  const fast = await checkFast(job, onProgress, helpers, (line) => (oddLine = line));
-  if (fast !== undefined) return fast;
-  const { checkEvents } = await import('./check-events.ts');
-  return checkEvents(job, (progress) => onProgress({ ...progress, oddLine }));
+  try {
+    return await checkFast(job, onProgress, helpers, (line) => (oddLine = line));
+  } catch (error) {
+    if (!(error instanceof Declined)) throw error;
+    const { checkEvents } = await import('./check-events.ts');
+    const checked = await checkEvents(job, (progress) => onProgress({ ...progress, oddLine }));
+    return { ...checked, declined: error.message };
+  }
 }
 
-/**
- * Checks register and transaction histories in columnar form, without allocating an object per event. Returns undefined
- * if the history needs the general pipeline.
- */
+/** Checks register and transaction histories in columnar form, without allocating an object per event. */
 async function checkFast(
   job: CheckJob,
   onProgress: OnProgress,
   helpers: Helpers | undefined,
-  onOdd: (line: number) => void,
-): Promise<Checked | undefined> {
+  onUnsupportedLine: (line: number) => void,
+): Promise<Checked> {
   const { path, request, model, independent, ownCheckers = [] } = job;
-  if (request.logPatterns !== undefined || ownCheckers.length > 0) return undefined;
-  if ((job.initials ?? otherReading(request.initial)) !== undefined) return undefined;
-  if (model !== undefined && isPath(model)) return undefined;
+  if (request.logPatterns !== undefined) decline('--log-pattern was given');
+  if (ownCheckers.length > 0) decline('a custom checker was given');
+  if (model !== undefined && isPath(model)) decline('a custom model was given');
+  if (job.initials !== undefined) decline('--init has a value per key');
+  if (otherReading(request.initial) !== undefined) decline('the value of --init is ambiguous');
+  let reason = 'the file needs the general reader';
   const registers = new RegisterCheck(job, onProgress, helpers);
   const history = await readPacked(path, {
     independent,
@@ -51,10 +59,13 @@ async function checkFast(
     map: job.map,
     timedOut: job.timedOut,
     parts: registers,
-    onOdd,
+    onUnsupported: (why, line) => {
+      reason = why;
+      if (line !== undefined) onUnsupportedLine(line);
+    },
     onRead: (read, of) => onProgress({ done: 0, of: 0, read: read / of }),
   });
-  if (history === undefined) return undefined;
+  if (history === undefined) decline(reason);
   const { txns } = history;
   return txns === undefined ? registers.finish(history) : checkTransactions(job, history, txns);
 }
@@ -63,12 +74,11 @@ async function checkTransactions(
   { path, request, model, verdictOnly, timedOut }: CheckJob,
   history: PackedHistory,
   txns: Txns,
-): Promise<Checked | undefined> {
-  if (history.final.length > 0) return undefined;
+): Promise<Checked> {
+  if (history.final.length > 0) decline('the transactions are followed by replica samples');
   const { checkTxns } = await import('../elle/check-txns.ts');
   const began = performance.now();
   const verdict = checkTxns(txns, history.header, { ...request, verdictOnly });
-  if (verdict === undefined) return undefined;
   const checkMs = performance.now() - began;
   const named = verdict.valid === false ? verdict.anomalies : [];
   const wanted = new Set(named.flatMap((a) => [...a.operations, ...(a.optional ?? [])]));
@@ -76,7 +86,8 @@ async function checkTransactions(
   // The history may represent the initial value with a different type.
   const shown = { header: history.header, events, nemesis: history.nemesis };
   const { initial } = request;
-  if (initial !== undefined && asIn(shown)(initial) !== initial) return undefined;
+  if (initial !== undefined && asIn(shown)(initial) !== initial)
+    decline('--init differs in type from the values in the history');
   const told = model ?? history.header.model;
   return {
     verdict: withoutOrder({ ...verdict, checkMs }),

@@ -16,6 +16,7 @@ import type { CheckJob, Checked } from './checked.ts';
 import { explainable } from './explainable.ts';
 import { type Helpers, judgeKeys } from './key-team.ts';
 import { readingNotes } from './reading-notes.ts';
+import { decline } from '../decline.ts';
 
 export class RegisterCheck implements Parts {
   readonly knows = isOfRegister;
@@ -39,24 +40,20 @@ export class RegisterCheck implements Parts {
     this.#helpers = helpers;
   }
 
-  /** Checks the keys of one part. Returns false if the whole history needs the general pipeline. */
-  async take(part: PackedHistory): Promise<boolean> {
+  /** Checks the keys of one part. */
+  async take(part: PackedHistory): Promise<void> {
     const sum = this.#sum;
-    if (sum === undefined || explainable(sum.anomalies).length === sum.anomalies.length)
-      return (await this.#judge(part, true)) !== undefined;
+    if (sum === undefined || explainable(sum.anomalies).length === sum.anomalies.length) {
+      await this.#judge(part, true);
+      return;
+    }
     this.#left += part.keys.length;
     this.#sum = sumOf(sum, emptySum(part.n, part.keys.length));
-    return true;
   }
 
-  /**
-   * Checks the remaining keys, or all keys if the history was not split. Returns undefined if it needs the general
-   * pipeline.
-   */
-  async finish(rest: PackedHistory): Promise<Checked | undefined> {
-    const told = await this.#judge(rest, this.#sum !== undefined);
-    if (told === undefined || this.#sum === undefined) return undefined;
-    const judged = verdictOf(this.#sum, told);
+  /** Checks the remaining keys, or all keys if the history was not split. */
+  async finish(rest: PackedHistory): Promise<Checked> {
+    const judged = verdictOf(...(await this.#judge(rest, this.#sum !== undefined)));
     const verdict = { ...judged, checkMs: this.#ms, workers: this.#workers };
     const { header, headed, nemesis, split } = rest;
     const answer = { verdict, notes: this.#notes(rest) };
@@ -68,7 +65,7 @@ export class RegisterCheck implements Parts {
       ...this.#ask(rest),
     };
     const explained = await explainSuspects(this.#job, read, verdict, ask);
-    return explained && { ...answer, ...explained };
+    return { ...answer, ...explained };
   }
 
   #notes(history: PackedHistory): string[] {
@@ -87,8 +84,9 @@ export class RegisterCheck implements Parts {
     ];
   }
 
-  async #judge(history: PackedHistory, partial: boolean): Promise<Told | undefined> {
-    if (history.answersElsewhere) return undefined;
+  /** Returns the arguments of `verdictOf` for all parts so far. */
+  async #judge(history: PackedHistory, partial: boolean): Promise<[KeySum, Told]> {
+    if (history.answersElsewhere) decline('the responses are in a separate field');
     const began = performance.now();
     const judged = this.#sum?.keys ?? 0;
     const onProgress = ({ done, of, ...progress }: CheckProgress): void =>
@@ -99,14 +97,12 @@ export class RegisterCheck implements Parts {
       });
     const ask = { ...this.#ask(history), onProgress, last: true, partial };
     const check = packedCheck(asRegisters(history, this.#job.model), ask);
-    if (check === undefined) return undefined;
     this.#workers = Math.max(this.#workers, await judgeKeys(check, this.#helpers));
     const sum = check.sum();
-    if (sum === undefined) return undefined;
     this.#sum = this.#sum === undefined ? sum : sumOf(this.#sum, sum);
     this.#ms += performance.now() - began;
     onProgress({ done: sum.keys, of: sum.keys });
-    return check.told;
+    return [this.#sum, check.told];
   }
 
   #ask(history: PackedHistory) {

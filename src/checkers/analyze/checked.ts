@@ -45,6 +45,8 @@ export interface Checked {
    * in.
    */
   readonly queueModel?: string | undefined;
+  /** The reason why the fast path was not used, if it was not. */
+  readonly declined?: string;
   /** The part of the history that the report shows. */
   readonly shown: History;
 }

@@ -17,18 +17,18 @@ import { isOfRegister } from './as-registers.ts';
 import type { CheckJob } from './checked.ts';
 import { explainable } from './explainable.ts';
 import { withStates } from './possible-states.ts';
+import { decline } from '../decline.ts';
 
 /**
  * Returns the verdict with explanations for the anomalies that the second check reproduces, and the events to display.
- * Returns undefined if the second check saw all operations of an invalid key and found no anomaly. The history then
- * needs the general pipeline.
+ * Declines if the anomalies may be artifacts of the columnar form.
  */
 export async function explainSuspects(
   { path, map, timedOut }: Pick<CheckJob, 'path' | 'map' | 'timedOut'>,
   packed: Pick<PackedHistory, 'header' | 'headed' | 'nemesis' | 'split' | 'n'>,
   verdict: Invalid,
   request: CheckRequest,
-): Promise<{ readonly verdict: Invalid; readonly shown: History } | undefined> {
+): Promise<{ readonly verdict: Invalid; readonly shown: History }> {
   const { header, headed, nemesis } = packed;
   const suspects = explainable(verdict.anomalies);
   const named = suspects.map(({ operations, optional = [] }) => [operations, optional]);
@@ -39,23 +39,24 @@ export async function explainSuspects(
   const { initial } = request;
   const ask =
     headed || initial === undefined ? request : { ...request, initial: asIn(history)(initial) };
-  // The values may not be plain registers, so leave the decision to the general pipeline.
-  if (showsLists(history.events) || withoutVersions(history) !== undefined) return undefined;
+  if (showsLists(history.events) || withoutVersions(history) !== undefined)
+    decline('the values may be lists or carry versions');
   const judged = checkHistory(history, { ...ask, checkers: ['linearizable'] });
   const again = withStates(judged, history, ask);
   const explained = Map.groupBy(again.valid === false ? again.anomalies : [], ({ key }) => key);
   const whyOf = ({ key }: Anomaly): Anomaly | undefined => explained.get(key)?.[0];
   if (suspects.some((a) => a.detail?.['whole'] === true && whyOf(a) === undefined))
-    return undefined;
+    decline('a second check did not confirm an anomaly');
   const anomalies = verdict.anomalies.map((anomaly) => {
     const found = whyOf(anomaly);
     if (found === undefined) return { ...anomaly, optional: [] };
     return { ...found, detail: { ...found.detail, of: anomaly.detail?.['of'] } };
   });
   const shown = { ...history, events: evidenceOf(anomalies, history.events) };
-  // The same string may occur elsewhere in another normalization form, and a marker string may stand for nil.
-  if (shown.events.some(({ value }) => hasOtherForm(value))) return undefined;
-  if (!headed && withoutAbsenceWords(history) !== undefined) return undefined;
+  if (shown.events.some(({ value }) => hasOtherForm(value)))
+    decline('a string may also occur in another Unicode normalization form');
+  if (!headed && withoutAbsenceWords(history) !== undefined)
+    decline('a placeholder string may stand for nil');
   return { verdict: { ...verdict, anomalies }, shown };
 }
 

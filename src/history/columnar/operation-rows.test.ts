@@ -74,7 +74,7 @@ describe('from a file', () => {
     const path = join(dir, 'table.csv');
     await writeFile(path, written(table));
     const parts: PackedHistory[] = [];
-    const take = async (part: PackedHistory): Promise<boolean> => parts.push(part) > 0;
+    const take = async (part: PackedHistory): Promise<void> => void parts.push(part);
     const knows = (): boolean => true;
     const rest = await readPacked(path, { rows: 5000, parts: { knows, take, room: 20_000 } });
     return rest === undefined ? [] : [...parts, rest];

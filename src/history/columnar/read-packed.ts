@@ -43,8 +43,8 @@ export interface PackedOptions {
   readonly rows?: number;
   /** Called with the number of bytes read so far and the size of the file. */
   readonly onRead?: ((read: number, of: number) => void) | undefined;
-  /** Called with the number of the first line that the columnar reader does not support. */
-  readonly onOdd?: ((line: number) => void) | undefined;
+  /** Called when the columnar reader gives up, with the reason and, if one line is the cause, its number. */
+  readonly onUnsupported?: ((reason: string, line?: number) => void) | undefined;
 }
 
 export interface Parts {
@@ -52,9 +52,8 @@ export interface Parts {
   readonly knows: (f: string) => boolean;
   /**
    * Consumes a subset of the keys with all their operations. The last part is returned by `readColumnar` instead.
-   * Returns false if the part cannot be checked this way.
    */
-  take(part: PackedHistory): Promise<boolean>;
+  take(part: PackedHistory): Promise<void>;
   /** The number of operations to keep in memory. Defaults to 12 million. */
   readonly room?: number;
 }
@@ -101,8 +100,7 @@ async function inParts(
   parts: Parts | undefined,
 ): Promise<PackedHistory | undefined> {
   if (whole === undefined || groups === undefined) return whole;
-  for (let part = 0; part < groups.count - 1; part++)
-    if ((await parts?.take(groups.part(part, whole))) === false) return undefined;
+  for (let part = 0; part < groups.count - 1; part++) await parts?.take(groups.part(part, whole));
   return groups.part(groups.count - 1, whole);
 }
 
@@ -143,6 +141,8 @@ function kindOf(begin: string, model: string | undefined): TxnKind | undefined {
   return name === 'w' ? 'rw-register' : 'list-append';
 }
 
+const MIXED_TYPES = 'the values may mix numbers and numeric strings';
+
 const READERS = { jsonl: JsonlReader, edn: FormReader, json: FormReader, log: LogReader } as const;
 
 interface Part {
@@ -180,7 +180,7 @@ export class Reading {
     if (parts === undefined || packer === undefined) return;
     const { room = ROOM, knows } = parts;
     this.#refused = this.#reader?.txns === undefined && !packer.words.every(knows);
-    if (this.#refused) return;
+    if (this.#refused) return this.#giveUp('not all operations are register operations');
     const load = packer.size + KEY_WEIGHT * packer.keys.length;
     if (this.groups === undefined ? load < room : packer.size < 2 * this.#open + KEPT * room)
       return;
@@ -194,7 +194,8 @@ export class Reading {
     if (this.#refused) return -1;
     this.#reader ??= this.#begin(bytes);
     const taken = this.#reader?.scan(bytes, last) ?? -1;
-    if (taken < 0) this.#options.onOdd?.(this.#reader?.packer.line ?? 1);
+    const line = this.#reader?.packer.line ?? 1;
+    if (taken < 0) this.#giveUp(`line ${line} needs the general reader`, line);
     return taken;
   };
 
@@ -204,13 +205,21 @@ export class Reading {
     const { header } = packer;
     if (header === undefined && !packer.foreign)
       packer.notes.push('no header line; the model and initial value are taken from the flags');
-    if (packer.mayMixText || packer.onlyReads) return undefined;
+    if (packer.mayMixText) return this.#giveUp(MIXED_TYPES);
+    if (packer.onlyReads) return this.#giveUp('the history contains only reads');
     if (txns === undefined) return packer.finish();
     const model = this.#options.model ?? header?.model;
-    const columns = model === undefined || model === txns.columns.kind ? txns.finish() : undefined;
-    return columns && !(header === undefined && txnsMixText(columns, txns.columns.isPlain))
-      ? packer.finish(columns)
-      : undefined;
+    if (model !== undefined && model !== txns.columns.kind)
+      return this.#giveUp('the model differs from the kind of the transactions');
+    const columns = txns.finish();
+    if (columns === undefined) return this.#giveUp('the transactions are irregular');
+    if (header === undefined && txnsMixText(columns, txns.columns.isPlain))
+      return this.#giveUp(MIXED_TYPES);
+    return packer.finish(columns);
+  }
+
+  #giveUp(reason: string, line?: number): undefined {
+    this.#options.onUnsupported?.(reason, line);
   }
 
   #begin(first: Buffer): EventReader | undefined {
