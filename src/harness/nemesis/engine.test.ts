@@ -211,7 +211,7 @@ test('keeps a fault active if healing fails, and allows a retry', () => {
 
 test('reports total failure as an error and counts partial failure', () => {
   const { inject, undo } = lab();
-  expect(inject(kill(1, ['n9']))).toMatchObject({ bitten: false, error: 'there is no node n9' });
+  expect(inject(kill(1, ['n9']))).toMatchObject({ bitten: false, error: 'unknown node n9' });
   expect(undo(1).error).toBe('fault 1 is not active');
   const some = inject(kill(1, ['n1', 'n9']));
   expect(some).toMatchObject({ bitten: true, nodes: ['n1'], counters: { killed: 1, failed: 1 } });

@@ -88,7 +88,7 @@ export class Lab implements Place {
 
   kill(node: NodeName): Work<boolean> {
     return now(() => {
-      if (!NAMES.includes(node)) throw new Error(`there is no node ${node}`);
+      if (!NAMES.includes(node)) throw new Error(`unknown node ${node}`);
       if (this.dead.has(node)) return false;
       this.log.push(`kill ${node}`);
       return !!this.dead.add(node);

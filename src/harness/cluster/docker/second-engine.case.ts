@@ -93,7 +93,7 @@ export async function startSecondEngine(): Promise<SecondEngine> {
       }
       const said = readFileSync(join(folder, 'log'), 'utf8').split('\n').slice(-5).join('\n');
       await second.stop();
-      throw new Error(`the second engine does not answer: ${said}`, { cause: error });
+      throw new Error(`the second engine is not responding: ${said}`, { cause: error });
     }
   }
 }
