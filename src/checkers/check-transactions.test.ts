@@ -82,7 +82,7 @@ describe('a list store', () => {
         models: [name as ConsistencyModel],
       });
       expect(verdict).toMatchObject({ valid: 'unknown', reason: 'not-applicable' });
-      expect(explain(verdict)).toMatch(/cannot be checked|unknown consistency model/);
+      expect(explain(verdict)).toMatch(/cannot be checked|Unknown consistency model/);
     }
   });
 

@@ -18,6 +18,6 @@ test('periodically reports reading and checking progress with the time remaining
   say(17_000, undefined, 1000, 5000);
   expect(lines).toEqual([
     'read 20 %, about 25 s left',
-    'judged 1,000 of 5,000 keys, about 40 s left',
+    'checked 1,000 of 5,000 keys, about 40 s left',
   ]);
 });

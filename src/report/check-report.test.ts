@@ -70,7 +70,7 @@ beforeAll(async () => {
 describe('a history file', () => {
   test('is rejected with a model that lacks its operations', async () => {
     await expect(checkArgument(file('GOOD.jsonl'), options({ model: 'queue' }))).rejects.toThrow(
-      /--model queue.*no operation "write"/,
+      /--model queue.*does not support the operation "write"/,
     );
   });
 
@@ -98,7 +98,7 @@ describe('a history file', () => {
     const torn = await checkArgument(file('TORN.jsonl'), options());
     const stale = await checkArgument(file('STALE.jsonl'), options());
     expect(good.document).toMatchObject({ valid: true, evidence: [], power: { found: 3 } });
-    expect(torn.document.notes[0]).toMatch(/line 7 is torn/);
+    expect(torn.document.notes[0]).toMatch(/line 7 is truncated/);
     expect(documents([good, stale])).toMatchObject({
       valid: false,
       results: [{ valid: true }, { valid: false }],
@@ -195,7 +195,7 @@ test("notes independent keys and ignored nil reads in another tool's history", a
   expect(document).toMatchObject({ valid: true, weak: true, keys: 1 });
   expect(document.notes.slice(0, 2)).toEqual([
     'independent: yes (the values are [key value])',
-    expect.stringContaining('nil-read: any (1 read of nil says nothing)'),
+    expect.stringContaining('nil-read: any (1 read of nil is ignored)'),
   ]);
   const strict = options({ request: { nilRead: 'unset' }, independent: 'yes' });
   expect((await checkArgument(file('keyed.edn'), strict)).document.valid).toBe(false);

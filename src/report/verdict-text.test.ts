@@ -50,9 +50,9 @@ describe('a failure', () => {
             0.004                                              read           ─┐
             0.005                                              4              ─┘ ✘
 
-        read by process 2 returned 4. But write 9 by process 1 had ended 0.001 ms
-        before it began, and write 4 by process 0 had ended before write 9 began: from
-        then on the earlier value can no longer be seen.
+        read by process 2 returned 4. However, write 9 by process 1 completed 0.001 ms
+        before it began, and write 4 by process 0 completed before write 9 began, so
+        the older value should no longer have been visible.
         3 of 3 operations on this key suffice to show it (a second checker agrees).
         faults near  partition one n1–n2 n1→n3 from 0.002 to 0.004
 
@@ -86,9 +86,9 @@ describe('a failure', () => {
 
         ┄ indeterminate: no valid order exists whether or not it took effect.
 
-        read by process 3 returned 1. But read by process 2, which returned 2, had
-        ended 0.001 ms before it began, and write 1 by process 0 had ended before that
-        read began: from then on the earlier value can no longer be seen.
+        read by process 3 returned 1. However, read by process 2, which returned 2,
+        completed 0.001 ms before it began, and write 1 by process 0 completed before
+        that read began, so the older value should no longer have been visible.
         3 of 4 operations on this key suffice to show it, with 1 indeterminate (a
         second checker agrees).
 
@@ -186,7 +186,7 @@ test('a valid verdict shows the checker and the self-check when verbose', () => 
 
 test('an unknown verdict gives the reason and the number of decided keys', () => {
   expect(textOf(historyOf(''))).toMatchInlineSnapshot(`
-    "? unknown   The history holds no operation.
+    "? unknown   The history contains no operations.
       help         hermes help unknown · hermes help nothing-to-check"
   `);
   const verdict: Verdict = {

@@ -75,7 +75,9 @@ describe('EDN', () => {
 
   test('notes a truncated tail and reports a malformed form with its line', () => {
     expect(parseHistory(`${EDN[0]}\n{:process 0, :ty`).notes[0]).toContain('line 2 is truncated');
-    expect(() => parseHistory(`${EDN[0]}\n\n]}\n`, 'h.edn')).toThrow(/h\.edn, line 3: "}" closes/);
+    expect(() => parseHistory(`${EDN[0]}\n\n]}\n`, 'h.edn')).toThrow(
+      /h\.edn, line 3: unmatched "}"/,
+    );
     expect(() => parseHistory(`${EDN[0]}\n[1]\n`, 'h.edn')).toThrow(/h\.edn, line 2/);
     expect(() => parseHistory(`${EDN[0]}\n{:process 0 :type :odd}`, 'h.edn')).toThrow(
       /h\.edn, line 2: "type"/,
