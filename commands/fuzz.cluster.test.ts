@@ -47,7 +47,7 @@ const SMALL = ['--nodes', '3', '--nemesis', 'none', '--ops', '500'];
 
 describe('a run', () => {
   test('checks node logs against --log-pattern', async () => {
-    const logged = await results(...SMALL, '--seed', '12', '--log-pattern', 'has a lease');
+    const logged = await results(...SMALL, '--seed', '12', '--log-pattern', 'lease acquired');
     expect(logged).toMatchObject({
       code: 1,
       valid: false,

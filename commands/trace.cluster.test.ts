@@ -68,7 +68,7 @@ test('detects a trace with one altered response', async () => {
   writeFileSync(path, lines.join('\n'));
   const { code, stdout } = await hermes('replay', '--trace', '--store', real);
   writeFileSync(path, sound);
-  expect(stdout).toContain('1 life that a fresh machine does not repeat');
+  expect(stdout).toContain('the replay deviated in 1 incarnation');
   expect(code).toBe(1);
 }, 60_000);
 

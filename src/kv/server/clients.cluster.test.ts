@@ -327,7 +327,9 @@ describe('unmodified npm clients', () => {
     const many = await Promise.all(Array.from({ length: 200 }, () => a.incr(`nr${RESP}`)));
     expect(many.toSorted((x, y) => x - y)).toEqual(many.map((_n, i) => i + 1));
     expect(await b.mGet(['nr', 'none'])).toEqual(['v', null]);
-    await expect(b.multi().set('nr-tx', '1').exec()).rejects.toThrow(/no transactions/);
+    await expect(b.multi().set('nr-tx', '1').exec()).rejects.toThrow(
+      /transactions are not supported/,
+    );
     expect(await b.get('nr-tx')).toBeNull();
     expect(await b.set('nr', 'w', { expiration: 'KEEPTTL' })).toBe('OK');
     await a.close();

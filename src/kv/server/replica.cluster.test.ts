@@ -80,7 +80,7 @@ describe('starting and stopping', () => {
     const first = await runToEnd(args);
     expect(first).toEqual({
       code: 254,
-      stderr: `Error: port ${port} on 127.0.0.1 is taken, so clients cannot be listened to there\n  Stop whoever listens there, or choose another port.\n`,
+      stderr: `Error: cannot listen for clients: port ${port} on 127.0.0.1 is already in use\n  Stop the process that uses the port, or choose another port.\n`,
     });
     await new Promise((done) => taken.close(done));
     expect((await runToEnd([...args, '--secret-stdin'], 's\n')).code).toBe(0);
@@ -95,7 +95,7 @@ describe('starting and stopping', () => {
     const cases: [string[], string][] = [
       [['--id', '1', '--data', join(dir, 'file', 'x')], 'cannot write to the data directory'],
       [['--id', '1', '--data', '/proc/nowhere'], 'cannot write to the data directory'],
-      [['--id', '99', '--data', dir], '--id takes a number from 1 to 64'],
+      [['--id', '99', '--data', dir], 'invalid --id "99": expected a number from 1 to 64'],
       [
         ['--id', '1', '--data', dir, '--peers', '2=10.1.1.1:1'],
         'need a secret to authenticate each other',

@@ -101,9 +101,9 @@ test(
   'stops at a forbidden log line, and includes the pattern in the command to reproduce it',
   SLOW,
   async () => {
-    const batch = await simulatedBatch(seeds(1, 4), options({ logPatterns: ['has a lease'] }));
+    const batch = await simulatedBatch(seeds(1, 4), options({ logPatterns: ['lease acquired'] }));
     expect(batch.valid).toBe(false);
     expect(batch.seeds.map(({ seed }) => seed)).toEqual([1]);
-    expect(batch.seeds[0]?.again).toContain("--log-pattern 'has a lease'");
+    expect(batch.seeds[0]?.again).toContain("--log-pattern 'lease acquired'");
   },
 );

@@ -29,7 +29,7 @@ test.each([hermes, craq])(
     for (let seed = 1; seed <= cases(40); seed++) {
       const script = new Script(protocol);
       const said = [...scriptOf(random(seed))].map((line) => script.run(line));
-      expect(said.at(-1)?.join(), `seed ${seed}`).toMatch(/answers 2: "kept"/);
+      expect(said.at(-1)?.join(), `seed ${seed}`).toMatch(/responds to 2: "kept"/);
     }
   },
 );
@@ -43,5 +43,5 @@ test('recovers when the members of the next view crash after only a minority has
     restart n1; run 1s; restart n2; restart n3; run 3s; n5 get k`.split(/;|\n/);
   const said = lines.flatMap((line) => script.run(line.trim())).join('\n');
   expect(said).toMatch(/n4 -> n\d {2}PROMISE .* accepted .* view 2 \{n1 n2 n3\}/);
-  expect(said).toMatch(/n5 answers 2: "kept"$/);
+  expect(said).toMatch(/n5 responds to 2: "kept"$/);
 });

@@ -8,7 +8,7 @@ import type { Charge, Choice, NodeStep } from './model.ts';
 /** A request that a client may issue once. */
 export interface ClientRequest {
   readonly node: NodeId;
-  /** The request type, as an index into `ClientState.issued`. */
+  /** The request type, as an index into `ClientState.asked`. */
   readonly kind: number;
   /** Its index among the requests of the same node and type, which are issued in order. */
   readonly nth: number;
