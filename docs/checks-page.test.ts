@@ -4,17 +4,23 @@ import { CHECKER_NAMES } from '../src/checkers/check-names.ts';
 import { builtInWorkloads, withTables } from './checks-page.ts';
 import { WORKLOADS } from '../src/harness/plan/user-modules.ts';
 
-const page = readFileSync(new URL('reference/checkers.md', import.meta.url), 'utf8');
+const read = (name: string): string =>
+  readFileSync(new URL(`reference/${name}`, import.meta.url), 'utf8');
 
-test('the tables of docs/reference/checkers.md say what the sources say (npm run docs writes them)', async () => {
-  expect(page).toBe(withTables(page, await builtInWorkloads()));
+test.each(['checkers.md', 'workloads.md'])(
+  'the tables of %s are up to date (npm run docs regenerates them)',
+  async (name) => {
+    const page = read(name);
+    expect(page).toBe(withTables(page, await builtInWorkloads()));
+  },
+);
+
+test('every checker and every workload has a row', () => {
+  for (const name of CHECKER_NAMES) expect(read('checkers.md')).toContain(`| \`${name}\` |`);
+  for (const name of WORKLOADS) expect(read('workloads.md')).toContain(`| \`${name}\` |`);
 });
 
-test('every check and every workload has a row', () => {
-  for (const name of [...CHECKER_NAMES, ...WORKLOADS]) expect(page).toContain(`| \`${name}\` |`);
-});
-
-test('workloads bear the name of their file, and ask for checks that there are', async () => {
+test('each workload is named after its file and uses existing checkers', async () => {
   const workloads = await builtInWorkloads();
   expect(workloads.map(({ name }) => name)).toEqual(WORKLOADS);
   for (const { checks } of workloads)

@@ -1,4 +1,4 @@
-/** The tables of `docs/reference/checkers.md` that the sources know, between `<!-- table: NAME -->` and `<!-- /table -->`. */
+/** Generates the tables of `checkers.md` and `workloads.md`, which are between `<!-- table: NAME -->` and `<!-- /table -->`. */
 import { MODEL_NAMES as CONSISTENCY_MODELS } from '../src/checkers/elle/models.ts';
 import { MODEL_NAMES, OPERATIONS, kindOfModel } from '../src/checkers/models/models.ts';
 import { PROPERTIES } from '../src/checkers/properties/properties.ts';
@@ -7,44 +7,41 @@ import { WORKLOADS, loadWorkload } from '../src/harness/plan/user-modules.ts';
 
 const TABLE = /<!-- table: (\S+) -->\n[\s\S]*?<!-- \/table -->/g;
 
-/** The workloads that come with the program, in the order of their list. */
+/** Loads the built-in workloads, in the order in which they are registered. */
 export async function builtInWorkloads(): Promise<Workload[]> {
   const loaded = await Promise.all(WORKLOADS.map(loadWorkload));
   return loaded.map(({ value }) => value);
 }
 
-/** The page with its tables written anew. */
+/** Returns the page with its tables regenerated. */
 export function withTables(page: string, workloads: readonly Workload[]): string {
   const tables: Record<string, readonly string[]> = {
-    usual: table(['name', 'what it demands'], USUAL),
-    models: table(['model', 'its operations'], MODEL_NAMES.map(modelRow)),
+    main: table(['Checker', 'Requirement'], MAIN_CHECKERS),
+    models: table(['Model', 'Operations'], MODEL_NAMES.map(modelRow)),
     consistency: [`${CONSISTENCY_MODELS.map((name) => `\`${name}\``).join(', ')}.`],
     properties: table(
-      ['name', 'what it demands', 'what it needs'],
+      ['Checker', 'Requirement', 'Input'],
       PROPERTIES.map(({ name, demands, wants }) => [`\`${name}\``, demands, wants]),
     ),
     workloads: table(
-      ['name', 'what its clients do', 'operations', 'checks'],
+      ['Workload', 'Description', 'Operations', 'Checkers'],
       workloads.map(workloadRow),
     ),
   };
   return page.replace(TABLE, (_, name: string) => {
     const lines = tables[name];
-    if (lines === undefined) throw new TypeError(`no table is called ${name}`);
+    if (lines === undefined) throw new TypeError(`Unknown table "${name}".`);
     return [`<!-- table: ${name} -->`, '', ...lines, '', '<!-- /table -->'].join('\n');
   });
 }
 
-const USUAL = [
+const MAIN_CHECKERS = [
   [
     '`linearizable`',
-    'some order of the operations of each key, true to real time, explains all answers',
+    'for each key, some order of the operations respects real time and explains every response',
   ],
-  [
-    '`elle`',
-    'the transactions contradict none of the consistency models asked for (`--consistency-models`)',
-  ],
-  ['`divergent`', 'all replicas hold the same at the end'],
+  ['`elle`', 'the transactions satisfy every model in `--consistency-models`'],
+  ['`divergent`', 'all replicas hold the same values at the end of the run'],
 ];
 
 function modelRow(name: (typeof MODEL_NAMES)[number]): string[] {

@@ -14,7 +14,7 @@ const page = readFileSync(fileURLToPath(new URL('reference/faults.md', import.me
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];
 const able = Object.fromEntries(FAULT_KINDS.map((kind) => [kind, true])) as Able;
 
-/** Rows of the table of shapes: the shape and its parameters. */
+/** The rows of the table of shapes. */
 const rows = Array.from(page.matchAll(/^\| `([a-z]+):([a-z-]+)` \|.*?\| ?([^|]*)\|$/gm)).map(
   ([, kind = '', shape = '', params = '']) => ({
     kind: kind as FaultKind,
@@ -24,35 +24,38 @@ const rows = Array.from(page.matchAll(/^\| `([a-z]+):([a-z-]+)` \|.*?\| ?([^|]*)
 );
 
 describe('the table of shapes', () => {
-  test('names every shape that there is, once, and no other', () => {
+  test('lists every shape exactly once', () => {
     const all = FAULT_KINDS.flatMap((kind) => shapeNames(kind).map((shape) => `${kind}:${shape}`));
     expect(rows.map(({ kind, shape }) => `${kind}:${shape}`).sort()).toEqual(all.sort());
   });
 
-  test.each(rows)('$kind:$shape has these parameters and no others', ({ kind, shape, params }) => {
-    const drawn = new Set<string>();
-    for (let seed = 0; seed < 40; seed++) {
-      const mix = parseNemesis([`${kind}:${shape}`]);
-      const options = { durationNs: undefined, intervalNs: undefined };
-      for (const fault of makeSchedule(random(seed), mix, NODES, able, options).faults)
-        for (const name of Object.keys(fault.params)) drawn.add(name);
-    }
-    expect([...drawn].sort()).toEqual([...params].sort());
-  });
+  test.each(rows)(
+    '$kind:$shape has exactly the documented parameters',
+    ({ kind, shape, params }) => {
+      const generated = new Set<string>();
+      for (let seed = 0; seed < 40; seed++) {
+        const mix = parseNemesis([`${kind}:${shape}`]);
+        const options = { durationNs: undefined, intervalNs: undefined };
+        for (const fault of makeSchedule(random(seed), mix, NODES, able, options).faults)
+          for (const name of Object.keys(fault.params)) generated.add(name);
+      }
+      expect([...generated].sort()).toEqual([...params].sort());
+    },
+  );
 });
 
-test('every kind has a row that says how it is done, proved and undone', () => {
+test('every kind has a row in the implementation table', () => {
   const kinds = Array.from(page.matchAll(/^\| `([a-z]+)` \|/gm), ([, kind]) => kind);
   expect(kinds).toEqual([...FAULT_KINDS].filter((kind) => kinds.includes(kind)));
   expect(new Set(kinds)).toEqual(new Set(FAULT_KINDS));
 });
 
-test('the schedule of the page can be loaded, and keeps the promises', async () => {
+test('the example schedule loads and obeys the guarantees of generated schedules', async () => {
   const [, source = ''] = /```ts\n([^`]+)```/.exec(page) ?? [];
   const dir = mkdtempSync(join(tmpdir(), 'hermes-mine-'));
   try {
     const file = join(dir, 'mine.ts');
-    // Types only: what is imported is gone when it runs.
+    // The example imports only types, so it needs no installed package.
     writeFileSync(file, source);
     const { default: mine } = (await import(pathToFileURL(file).href)) as { default: Nemesis };
     for (let seed = 0; seed < 20; seed++) {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { actedBlocks, filled } from './fenced-blocks.ts';
+import { executableBlocks, withFileContents } from './fenced-blocks.ts';
 
-test('commands, files, exit codes and expected output are read; pictures are not', () => {
+test('extracts commands, files, exit codes and expected output, and ignores other blocks', () => {
   const page = `# Title
 \`\`\`sh
 npx hermes fuzz
@@ -19,13 +19,13 @@ echo
 \`\`\`ts file=examples/mine/a.test.ts
 import 'x';
 \`\`\`
-<!-- shows: lost, since text stands between -->
+<!-- shows: ignored, because text follows -->
 text
 \`\`\`sh
 true
 \`\`\`
 `;
-  expect(actedBlocks(page)).toEqual([
+  expect(executableBlocks(page)).toEqual([
     { line: 2, language: 'sh', text: 'npx hermes fuzz\n', file: undefined, exit: 0, shows: [] },
     {
       line: 11,
@@ -47,9 +47,9 @@ true
   ]);
 });
 
-test('a block that names a file is filled by it, whatever was in it; others stay', () => {
+test('replaces the body of each file block and leaves other blocks unchanged', () => {
   const page = 'a\n```ts file=x.ts\nold\n```\nb\n```ts\nkept\n```\n```ts file=y.ts\n```\n';
-  expect(filled(page, (path) => `${path}!\n$&\n`)).toBe(
+  expect(withFileContents(page, (path) => `${path}!\n$&\n`)).toBe(
     'a\n```ts file=x.ts\nx.ts!\n$&\n```\nb\n```ts\nkept\n```\n```ts file=y.ts\ny.ts!\n$&\n```\n',
   );
 });

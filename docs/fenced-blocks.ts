@@ -1,22 +1,22 @@
 /**
- * The fenced blocks of a Markdown page that are more than pictures: `sh` blocks are commands, and a block with
- * `file=PATH` in its info string is a file that the reader is asked to write.
+ * Extracts the executable blocks of a Markdown page. An `sh` block is a command to run, and a block with `file=PATH` in
+ * its info string is a file to create.
  */
 
 export interface Block {
   readonly line: number;
   readonly language: string;
   readonly text: string;
-  /** Of `file=PATH`. */
+  /** The path from `file=PATH`. */
   readonly file: string | undefined;
-  /** Of `exit=N`; 0 if it says nothing. */
+  /** The expected exit code from `exit=N`. The default is 0. */
   readonly exit: number;
-  /** Of a comment `<!-- shows: TEXT -->` right above the block: what its output must contain, one each. */
+  /** The texts that the output must contain, from the `<!-- shows: TEXT -->` comments directly above the block. */
   readonly shows: readonly string[];
 }
 
-/** All blocks that a reader acts on, in order. */
-export function actedBlocks(markdown: string): Block[] {
+/** Returns the commands and files of a page, in order. */
+export function executableBlocks(markdown: string): Block[] {
   const found: Block[] = [];
   let shows: string[] = [];
   let open: { line: number; info: string[]; text: string[] } | undefined;
@@ -53,8 +53,8 @@ function toBlock(open: { line: number; info: string[]; text: string[] }, shows: 
   };
 }
 
-/** The page with every block that names a file filled by what `read` knows of it. */
-export function filled(markdown: string, read: (path: string) => string): string {
+/** Returns the page with the body of each `file=PATH` block replaced by `read(PATH)`. */
+export function withFileContents(markdown: string, read: (path: string) => string): string {
   return markdown.replaceAll(
     /^(```\S+ file=(\S+)[^\n]*\n)[^]*?^```$/gm,
     (_, head: string, path: string) => `${head}${read(path)}\`\`\``,

@@ -9,7 +9,7 @@ import { namedTrace, type Rules } from '../src/kv/replay/named-trace.ts';
 import { findingsDoc } from './write.ts';
 
 test(
-  'the pictures are what the commands draw (npm run docs writes them)',
+  'the diagrams are up to date (npm run docs regenerates them)',
   { timeout: 120_000 },
   async () => {
     const page = readFileSync(new URL('reference/findings.md', import.meta.url), 'utf8');
@@ -23,20 +23,20 @@ test(
   },
 );
 
-describe.each(FINDINGS)('$id: what clients see in $trace', ({ trace }) => {
+describe.each(FINDINGS)('$id: the client history of $trace', ({ trace }) => {
   test.each<[Rules, boolean]>([
     ['published', false],
     ['ours', true],
-  ])('with %s rules linearizable: %s', async (rules, valid) => {
+  ])('under the rules "%s", linearizable is %s', async (rules, valid) => {
     const { events } = await namedTrace(trace, { rules });
-    const history = { header: { hermes: 1 as const }, events: told(events) };
+    const history = { header: { hermes: 1 as const }, events: toHistory(events) };
     const options = { checkers: ['linearizable'], model: 'append-kv' } as const;
     expect(checkHistory(history as never, options).valid).toBe(valid);
   });
 });
 
-/** What clients asked and were told; one process each, and a new one where the answer is unknown. */
-function told(events: readonly ShownEvent[]): HistoryEvent[] {
+/** Converts the requests and responses of a trace into a history with one process per operation. */
+function toHistory(events: readonly ShownEvent[]): HistoryEvent[] {
   const found: HistoryEvent[] = [];
   const open = new Map<
     string,

@@ -1,7 +1,7 @@
-# Every pull request, and longer at night: clients work while nodes are killed and links are cut.
+# Tests the system under faults for every pull request, and with more runs every night.
 #
-# Copy it to .github/workflows/hermes.yml. hermes is among the devDependencies (docs/guides/project.md says how), and
-# hermes.config.ts names the system under test.
+# Copy this file to .github/workflows/hermes.yml. It assumes that hermes is a devDependency (see
+# docs/guides/project.md) and that hermes.config.ts names the target.
 name: hermes
 on:
   pull_request:
@@ -21,16 +21,16 @@ jobs:
           node-version: 24
           cache: npm
       - run: npm ci
-      # Ends with 1 when a client got a wrong answer, and with 2 when nobody can tell.
+      # This step exits with 1 if a run is invalid, and with 2 if its verdict is unknown.
       - name: Run
         run: npx hermes fuzz --runs "$RUNS" --junit hermes.xml
-      - name: Say why
+      - name: Explain the failure
         if: failure()
         run: |
           echo '```' >> "$GITHUB_STEP_SUMMARY"
           npx hermes check >> "$GITHUB_STEP_SUMMARY" || true
           echo '```' >> "$GITHUB_STEP_SUMMARY"
-      - name: Keep the runs
+      - name: Upload the runs
         if: failure()
         uses: actions/upload-artifact@v5
         with:

@@ -1,7 +1,7 @@
-# hermes in a browser, on GitHub Pages: anew with every push to the main branch.
+# Publishes the playground on GitHub Pages after every push to the main branch.
 #
-# Copy it to .github/workflows/page.yml. hermes is among the devDependencies (docs/guides/project.md says how), and the
-# repository's settings name "GitHub Actions" as the source of its pages.
+# Copy this file to .github/workflows/page.yml. It assumes that hermes is a devDependency (see docs/guides/project.md)
+# and that the repository's Pages source is set to "GitHub Actions".
 name: page
 on:
   push:

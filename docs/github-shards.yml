@@ -1,8 +1,8 @@
-# Every night twenty thousand seeds in the simulator, on four machines: each does a quarter of them, and a last job
-# judges the whole.
+# Simulates 20,000 seeds every night, split across four machines. A final job merges the results.
 #
-# Copy it to .github/workflows/hermes-night.yml. hermes is among the devDependencies (docs/guides/project.md says how).
-name: hermes at night
+# Copy this file to .github/workflows/hermes-night.yml. It assumes that hermes is a devDependency (see
+# docs/guides/project.md).
+name: hermes nightly
 on:
   schedule:
     - cron: '17 3 * * *'
@@ -26,7 +26,7 @@ jobs:
           node-version: 24
           cache: npm
       - run: npm ci
-      # The verdict is for the last job to give: here only an error ends a job (exit codes above 2).
+      # The final job decides the verdict, so a shard fails only on an error (an exit code above 2).
       - name: Run
         run: npx hermes fuzz --runtime sim --seeds "$SEEDS" --shard "$SHARD" --json > "shard-${SHARD%/*}.json" || [ $? -le 2 ]
       - uses: actions/upload-artifact@v5
@@ -50,5 +50,5 @@ jobs:
         with:
           pattern: shard-*
           merge-multiple: true
-      - name: Judge
+      - name: Merge
         run: npx hermes merge shard-*.json --junit hermes.xml

@@ -12,7 +12,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(dir, { recursive: true }));
 
-/** Fields named in the first column of the table that follows the line. */
+/** Returns the fields in the first column of the table that follows `line`. */
 async function fieldsAfter(line: string): Promise<string[]> {
   const page = await readFile(new URL('reference/json.md', import.meta.url), 'utf8');
   const [, table = ''] = page.slice(page.indexOf(line)).split('\n\n');
@@ -28,11 +28,11 @@ async function check(path: string, request: CheckRequest = {}): Promise<CheckDoc
   return (await checkArgument(path, options)).document;
 }
 
-/** Two transactions that append to one list in opposite orders, and who sees it. */
-async function skewed(): Promise<string> {
+/** Writes a history whose reads contradict the order of two appends, and returns its path. */
+async function writeInvalidHistory(): Promise<string> {
   const path = join(dir, 'skew.edn');
-  const txn = (process: number, asked: string, told = asked): string[] =>
-    [`:invoke, :f :txn, :value [${asked}]`, `:ok, :f :txn, :value [${told}]`].map(
+  const txn = (process: number, request: string, response = request): string[] =>
+    [`:invoke, :f :txn, :value [${request}]`, `:ok, :f :txn, :value [${response}]`].map(
       (rest) => `{:process ${process}, :type ${rest}}`,
     );
   const lines = [
@@ -46,24 +46,26 @@ async function skewed(): Promise<string> {
   return path;
 }
 
-test('every field of a document of check is described, and what is described is there', async () => {
+test('the page describes exactly the fields that hermes check prints', async () => {
   const examples = 'histories/examples';
   const documents = [
     await check(`${examples}/valid.jsonl`),
     await check(`${examples}/read-while-invalid.jsonl`),
     await check(`${examples}/valid.jsonl`, { checkers: ['stats'] }),
     await check(`${examples}/valid.jsonl`, { checkers: ['bank'] }),
-    await check(await skewed(), { keyAssumptions: ['wfr-keys'] }),
+    await check(await writeInvalidHistory(), { keyAssumptions: ['wfr-keys'] }),
   ];
   expect(documents.map(({ valid }) => valid)).toEqual([true, false, true, 'unknown', false]);
-  const described = await fieldsAfter('One history: one document.');
+  const described = await fieldsAfter('For a single history, the document has these fields:');
   const seen = new Set(documents.flatMap((document) => Object.keys(document)));
-  // A weak pass is not among the examples.
+  // None of the examples is a weak pass.
   expect(new Set([...seen, 'weak'])).toEqual(new Set(described));
   const anomalies = documents.flatMap((document) => document.anomalies);
   expect(new Set(anomalies.flatMap((anomaly) => Object.keys(anomaly)))).toEqual(
-    new Set(await fieldsAfter('An anomaly:')),
+    new Set(await fieldsAfter('Each anomaly has these fields:')),
   );
   const consistency = documents.flatMap((document) => Object.keys(document.consistency ?? {}));
-  expect(new Set(consistency)).toEqual(new Set(await fieldsAfter('`consistency`:')));
+  expect(new Set(consistency)).toEqual(
+    new Set(await fieldsAfter('`consistency` has these fields:')),
+  );
 });

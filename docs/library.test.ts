@@ -2,17 +2,19 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import * as api from '../src/api.ts';
 import { MODEL_NAMES } from '../src/checkers/models/models.ts';
-import { actedBlocks, filled } from './fenced-blocks.ts';
+import { executableBlocks, withFileContents } from './fenced-blocks.ts';
 import { exampleFile } from './write.ts';
 
 const page = readFileSync(new URL('reference/library.md', import.meta.url), 'utf8');
 
-test('the examples of the page are the files that our tests run (npm run docs writes them)', () => {
-  expect(page).toBe(filled(page, exampleFile));
-  expect(actedBlocks(page).filter(({ text }) => text.includes("from 'hermes'"))).toHaveLength(4);
+test('the examples match the tested files (npm run docs regenerates them)', () => {
+  expect(page).toBe(withFileContents(page, exampleFile));
+  expect(executableBlocks(page).filter(({ text }) => text.includes("from 'hermes'"))).toHaveLength(
+    4,
+  );
 });
 
-test('every function of the library and every model is in it', () => {
+test('the page mentions every exported function and every model', () => {
   for (const name of Object.keys(api)) expect(page).toMatch(new RegExp(`\\b${name}\\(`));
   for (const name of MODEL_NAMES) expect(page).toContain(`\`${name}\``);
 });

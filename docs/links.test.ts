@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const pages = globSync('{*,docs/**/*,src/*,examples/**/*,histories/*,bench/*}.md', { cwd: root });
 
-test.each(pages)('every link of %s leads somewhere', (page) => {
+test.each(pages)('every relative link in %s resolves', (page) => {
   const text = readFileSync(join(root, page), 'utf8');
   const links = Array.from(
     text.matchAll(/\]\(([^)#\s]+)(?:#[^)]*)?\)/g),

@@ -7,18 +7,22 @@ import { expect, test } from 'vitest';
 
 const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8');
 
-test('the wrong answer on the first screen is what its command prints', () => {
+test('the sample output matches what its command prints', () => {
   const [, flags, output] = /^\$ npx hermes (fuzz .*)\n([\s\S]*?)^```$/m.exec(readme) ?? [];
   const store = mkdtempSync(join(tmpdir(), 'hermes-readme-'));
   try {
-    expect(printed([...String(flags).split(' '), '--store', store])).toContain(output);
+    const stdout = runInvalid([...String(flags).split(' '), '--store', store]);
+    // The README abbreviates the lines that contain paths.
+    const [sample = ''] = String(output).split('  report  ');
+    expect(sample).toContain('invalid');
+    expect(stdout).toContain(sample);
   } finally {
     rmSync(store, { recursive: true });
   }
 });
 
-/** What a command prints that ends with 1, for a wrong answer. */
-function printed(args: readonly string[]): string {
+/** Runs a command that must exit with 1, and returns its stdout. */
+function runInvalid(args: readonly string[]): string {
   const program = fileURLToPath(new URL('../bin/dev.js', import.meta.url));
   const env = { ...process.env, NO_COLOR: '1' };
   try {
@@ -28,5 +32,5 @@ function printed(args: readonly string[]): string {
       return String((error as { stdout?: string }).stdout);
     throw error;
   }
-  throw new Error('the command did not end with 1');
+  throw new Error('Expected the command to exit with 1.');
 }

@@ -1,33 +1,33 @@
-/** Whoever quotes a rule (R-2.6, AB-8) can look it up: the pages define each one that the sources name. */
+/** Checks that every protocol rule that the source cites, such as R-2.6 or AB-8, is defined in the documentation. */
 import { readFileSync, readdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
 
 const PAGES = ['protocol.md', 'protocols.md', 'raft.md', 'zab.md', 'paxos.md'];
-/** Families of rules by their letters. */
+/** Matches the ID of a rule. */
 const RULE = /\b(?:R|L|AB|CQ|RF|RS|ZB|PX|PQ)-\d+(?:\.\d+)?\b/g;
-/** Sections of a document that is not here. "paper §3.2" and other titles are fine. */
-const NOWHERE = /\b(?:spec|rules?) §|\(§/;
+/** Matches a section reference that names no available document. "paper §3.2" is allowed. */
+const DANGLING_SECTION = /\b(?:spec|rules?) §|\(§/;
 
 function sources(): [path: string, text: string][] {
   const root = new URL('../', import.meta.url);
-  return ['src', 'workloads', 'commands', 'bench'].flatMap((folder) =>
-    readdirSync(new URL(folder, root), { recursive: true, encoding: 'utf8' })
+  return ['src', 'workloads', 'commands', 'bench'].flatMap((directory) =>
+    readdirSync(new URL(directory, root), { recursive: true, encoding: 'utf8' })
       .filter((name) => /\.(?:tsx?|txt|md)$/.test(name))
       .map((name): [string, string] => {
-        const path = `${folder}/${name}`;
+        const path = `${directory}/${name}`;
         return [path, readFileSync(new URL(path, root), 'utf8')];
       }),
   );
 }
 
-/** The first cell of a row, or a sentence that begins with the rule, as pages define them. */
-function defined(page: string): string[] {
+/** Returns the rules that a page defines, either in the first cell of a row or at the start of a sentence. */
+function definedRules(page: string): string[] {
   const text = readFileSync(new URL(`internals/${page}`, import.meta.url), 'utf8');
   return [...text.matchAll(/^\| (\S+) \||\b([A-Z]+-\d+\.\d+): /gm)].map(([, a, b]) => a ?? b ?? '');
 }
 
-test('every rule that is quoted is defined', () => {
-  const known = new Set(PAGES.flatMap(defined));
+test('every cited rule is defined', () => {
+  const known = new Set(PAGES.flatMap(definedRules));
   const quoted = sources().flatMap(([path, text]) =>
     [...text.matchAll(RULE)]
       .filter(([rule]) => !known.has(rule))
@@ -37,7 +37,7 @@ test('every rule that is quoted is defined', () => {
   expect(known.size).toBeGreaterThan(50);
 });
 
-test('no section is quoted of a document that is not here', () => {
-  const quoted = sources().filter(([, text]) => NOWHERE.test(text));
+test('the source cites no section of an unavailable document', () => {
+  const quoted = sources().filter(([, text]) => DANGLING_SECTION.test(text));
   expect(quoted.map(([path]) => path)).toEqual([]);
 });

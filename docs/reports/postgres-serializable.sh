@@ -4,7 +4,7 @@
 #
 #     sh postgres-serializable.sh
 #
-# Needs the programs of PostgreSQL, with dblink, in PATH, and a user that is not root. Works in a new folder, on port 54103.
+# Needs the PostgreSQL programs in PATH and dblink, and must not run as root. Works in a new directory, on port 54103.
 set -eu
 dir=$(mktemp -d)
 export PGUSER=postgres PGHOST=127.0.0.1 PGPORT=54103 PGDATABASE=postgres

@@ -4,7 +4,7 @@
 #
 #     sh postgres-standby-crash.sh
 #
-# Needs the programs of PostgreSQL in PATH and a user that is not root. Works in a new folder, on ports 54101 and 54102.
+# Needs the PostgreSQL programs in PATH, and must not run as root. Works in a new directory, on ports 54101 and 54102.
 set -eu
 dir=$(mktemp -d)
 export PGUSER=postgres PGHOST=127.0.0.1 PGDATABASE=postgres

@@ -1,4 +1,4 @@
-/** The scripts show what the pages say, on the PostgreSQL that is installed here. */
+/** Runs the reproduction scripts against the installed PostgreSQL. */
 import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
@@ -11,8 +11,8 @@ const [needed] = postgres.needs ?? [];
 const server = needed && findProgram(needed);
 const NOBODY = { uid: 65_534, gid: 65_534 };
 
-async function linesOf(script: string): Promise<string[]> {
-  const text = await readFile(new URL(script, import.meta.url), 'utf8'); // nobody may not read it
+async function runScript(script: string): Promise<string[]> {
+  const text = await readFile(new URL(script, import.meta.url), 'utf8'); // The user nobody cannot read the file.
   const env = { ...process.env, PATH: `${dirname(server as string)}:${process.env['PATH']}` };
   const user = process.getuid?.() === 0 ? NOBODY : {};
   const { stdout } = await promisify(execFile)('sh', ['-c', text], { cwd: '/', env, ...user });
@@ -24,7 +24,7 @@ async function linesOf(script: string): Promise<string[]> {
 test.skipIf(server === undefined)(
   'a crashed standby may serve an older state until replay catches up',
   async () => {
-    const lines = await linesOf('postgres-standby-crash.sh');
+    const lines = await runScript('postgres-standby-crash.sh');
     const [forgot, ...rest] = lines.slice(3);
     expect(lines.slice(0, 3)).toEqual([
       'n = 1 is committed; the standby shows n = 1',
@@ -36,8 +36,11 @@ test.skipIf(server === undefined)(
   },
 );
 
-test.skipIf(server === undefined)('SERIALIZABLE misses a cycle while one commits', async () => {
-  const [after, meanwhile] = await linesOf('postgres-serializable.sh');
-  expect(after).toMatch(/^The pivot commits after the writer has: refused: /);
-  expect(meanwhile).toMatch(/: (refused: |all commit; .* the reader read a = 1 and b = 0$)/);
-});
+test.skipIf(server === undefined)(
+  'SERIALIZABLE may miss a cycle during a concurrent commit',
+  async () => {
+    const [after, meanwhile] = await runScript('postgres-serializable.sh');
+    expect(after).toMatch(/^The pivot commits after the writer has: refused: /);
+    expect(meanwhile).toMatch(/: (refused: |all commit; .* the reader read a = 1 and b = 0$)/);
+  },
+);

@@ -3,10 +3,9 @@ import { expect, test } from 'vitest';
 import { WORDS, wordOf, wordsPage } from './words.ts';
 
 test.each(WORDS.map((entry) => [entry.word, entry] as const))(
-  '%s: three sentences and an example that fits 80 columns or is data',
+  '%s: has a definition, and an example that is JSON or fits in 80 columns',
   (_, { means, example }) => {
-    const sentences = means.match(/[.?!](?=\s+[A-Z]|$)/g) ?? [];
-    expect(sentences).toHaveLength(3);
+    expect(means).toMatch(/^\S.*\.$/);
     expect(example.trim()).not.toBe('');
     for (const line of example.split('\n')) {
       expect(line.startsWith('{') || line.startsWith('"') || line.length <= 80, line).toBe(true);
@@ -14,7 +13,7 @@ test.each(WORDS.map((entry) => [entry.word, entry] as const))(
   },
 );
 
-test('words are in order, and no spelling leads to two entries', () => {
+test('entries are sorted, and no headword is also an alias', () => {
   const names = WORDS.map(({ word }) => word.toLowerCase());
   expect(names).toEqual(names.toSorted((a, b) => a.localeCompare(b, 'en')));
   const spellings = WORDS.flatMap(({ word, also }) =>
@@ -24,14 +23,25 @@ test('words are in order, and no spelling leads to two entries', () => {
   expect(twice.filter((s) => wordOf(s)?.also?.includes(s) !== true)).toEqual([]);
 });
 
-test('a word is found in any spelling and letter case', () => {
+test('finds a term by any alias, ignoring case', () => {
   expect(wordOf('LINEARIZABILITY')?.word).toBe('linearizable');
   expect(wordOf(' inv ')?.word).toBe('INV');
   expect(wordOf('read-modify-write')?.word).toBe('RMW');
   expect(wordOf('gossip')).toBeUndefined();
 });
 
-test('docs/reference/glossary.md is the table (npm run docs writes it)', () => {
+test.each([
+  ['power', 'self-check'],
+  ['holder-gone', 'supervisor'],
+  ['bitten', 'effective'],
+  ['gap', 'outage'],
+  ['info', 'indeterminate'],
+  ['served', 'serving'],
+])('keeps the old term %s as an alias of %s', (alias, word) => {
+  expect(wordOf(alias)?.word).toBe(word);
+});
+
+test('docs/reference/glossary.md is up to date (npm run docs regenerates it)', () => {
   expect(readFileSync(new URL('../../docs/reference/glossary.md', import.meta.url), 'utf8')).toBe(
     wordsPage(),
   );

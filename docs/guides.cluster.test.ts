@@ -1,7 +1,4 @@
-/**
- * Runs every command of the tutorial, in order, in a copy of the clone, and writes the files that it asks the
- * reader to write. So no line of it can go stale.
- */
+/** Follows each step-by-step guide in a copy of the clone: writes its files and runs its commands, in order. */
 import { spawnSync } from 'node:child_process';
 import {
   cpSync,
@@ -17,19 +14,24 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { actedBlocks } from './fenced-blocks.ts';
+import { executableBlocks } from './fenced-blocks.ts';
 
 const repo = fileURLToPath(new URL('..', import.meta.url));
-const blocks = actedBlocks(readFileSync(new URL('guides/tutorial.md', import.meta.url), 'utf8'));
+/** Each guide, with the fewest commands that it must contain. */
+const GUIDES = [
+  ['tutorial.md', 9],
+  ['your-system.md', 5],
+  ['debugging.md', 5],
+] as const;
 
-/** Large or private to the clone: shared by a link, or not taken along. */
+/** These entries are too large to copy, so they are linked or omitted. */
 const LINKED = ['node_modules', 'dist', 'oclif.manifest.json'];
 const LEFT_OUT = ['.git', 'coverage', 'histories'];
 
 let clone: string;
 
 beforeAll(() => {
-  clone = mkdtempSync(join(tmpdir(), 'hermes-tutorial-'));
+  clone = mkdtempSync(join(tmpdir(), 'hermes-guides-'));
   for (const name of readdirSync(repo)) {
     if (LINKED.includes(name)) symlinkSync(join(repo, name), join(clone, name));
     else if (!LEFT_OUT.includes(name))
@@ -41,23 +43,27 @@ afterAll(() => {
   if (clone !== undefined) rmSync(clone, { recursive: true, force: true });
 });
 
-test('there is something to run', () => {
-  expect(blocks.filter(({ language }) => language === 'sh').length).toBeGreaterThan(8);
-});
+describe.each(GUIDES)('%s', (page, commands) => {
+  const blocks = executableBlocks(readFileSync(new URL(`guides/${page}`, import.meta.url), 'utf8'));
 
-describe('the tutorial, as a reader types it', () => {
+  test('contains commands to run', () => {
+    expect(blocks.filter(({ language }) => language === 'sh').length).toBeGreaterThanOrEqual(
+      commands,
+    );
+  });
+
   for (const block of blocks) {
     const title = block.file ?? block.text.trim().split('\n').join(' ; ');
     test(`line ${block.line}: ${title}`, () => {
       if (block.file !== undefined) return write(block.file, block.text);
-      const end = spawnSync('bash', ['-euo', 'pipefail', '-c', block.text], {
+      const result = spawnSync('bash', ['-euo', 'pipefail', '-c', block.text], {
         cwd: clone,
         encoding: 'utf8',
         timeout: 110_000,
-        env: reader(),
+        env: readerEnvironment(),
       });
-      const output = `${end.stdout}${end.stderr}`;
-      expect(end.status, output).toBe(block.exit);
+      const output = `${result.stdout}${result.stderr}`;
+      expect(result.status, output).toBe(block.exit);
       for (const text of block.shows) expect(output).toContain(text);
     });
   }
@@ -68,12 +74,12 @@ function write(path: string, text: string): void {
   writeFileSync(join(clone, path), text);
 }
 
-/** The environment of a reader: nothing of the test runner that runs this. */
-function reader(): NodeJS.ProcessEnv {
+/** Returns the environment without the test runner's variables, as a reader would have it. */
+function readerEnvironment(): NodeJS.ProcessEnv {
   const env = { ...process.env };
   for (const name of Object.keys(env)) {
     if (/^(VITEST|npm_|NODE_ENV$|NODE_OPTIONS$|TEST$|HERMES_)/.test(name)) delete env[name];
   }
-  const own = { XDG_STATE_HOME: join(clone, '.state'), npm_config_cache: join(clone, '.npm') };
-  return { ...env, ...own, NO_COLOR: '1' };
+  const isolated = { XDG_STATE_HOME: join(clone, '.state'), npm_config_cache: join(clone, '.npm') };
+  return { ...env, ...isolated, NO_COLOR: '1' };
 }
