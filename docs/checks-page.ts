@@ -20,8 +20,12 @@ export function withTables(page: string, workloads: readonly Workload[]): string
     models: table(['Model', 'Operations'], MODEL_NAMES.map(modelRow)),
     consistency: [`${CONSISTENCY_MODELS.map((name) => `\`${name}\``).join(', ')}.`],
     properties: table(
-      ['Checker', 'Requirement', 'Input'],
-      PROPERTIES.map(({ name, demands, wants }) => [`\`${name}\``, demands, wants]),
+      ['Checker', 'Requirement', 'Required input'],
+      PROPERTIES.map(({ name, demands, wants }) => [
+        `\`${name}\``,
+        demands,
+        wants.replace(/^It requires (.*)\.$/, '$1'),
+      ]),
     ),
     workloads: table(
       ['Workload', 'Description', 'Operations', 'Checkers'],
@@ -52,7 +56,8 @@ function workloadRow({ name, about = '', needs, checks }: Workload): string[] {
   return [`\`${name}\``, about, needs.join(', '), checks.join(', ')];
 }
 
-function table(head: readonly string[], rows: readonly (readonly string[])[]): string[] {
+/** Returns the lines of a Markdown table. */
+export function table(head: readonly string[], rows: readonly (readonly string[])[]): string[] {
   return [row(head), row(head.map(() => '---')), ...rows.map(row)];
 }
 

@@ -17,3 +17,21 @@ test.each(pages)('every relative link in %s resolves', (page) => {
     .filter((target) => !existsSync(join(root, dirname(page), target)));
   expect(broken).toEqual([]);
 });
+
+test.each(pages)('every link to a heading in %s resolves', (page) => {
+  const links = readFileSync(join(root, page), 'utf8').matchAll(/\]\(([^):#\s]+\.md)?#([^)]+)\)/g);
+  for (const [, target, anchor] of links) {
+    const path = target === undefined ? join(root, page) : join(root, dirname(page), target);
+    expect(listAnchors(path), path).toContain(anchor);
+  }
+});
+
+/** Returns the anchors that GitHub generates for the headings of a page. */
+function listAnchors(path: string): string[] {
+  return Array.from(readFileSync(path, 'utf8').matchAll(/^#+ (.*)$/gm), ([, heading = '']) =>
+    heading
+      .toLowerCase()
+      .replaceAll(/[^\w -]/g, '')
+      .replaceAll(' ', '-'),
+  );
+}

@@ -5,7 +5,8 @@ import { Config, settings } from '@oclif/core';
 import { wordsPage } from '../src/base/words.ts';
 import { bugList } from '../src/kv/bugs/bug-list.ts';
 import { bugExamples } from '../src/kv/bugs/bug-examples.ts';
-import { bugsPage, type HuntedBugs } from '../src/kv/bugs/bug-page.ts';
+import type { HuntedBugs } from '../src/kv/bugs/bug-page.ts';
+import { renderBugTable } from './bugs-page.ts';
 import { builtInWorkloads, withTables } from './checks-page.ts';
 import { commandsPage } from '../src/cli/commands-page.ts';
 import { withDiagrams } from './diagrams.ts';
@@ -40,7 +41,7 @@ export async function findingsDoc(): Promise<string> {
 export async function bugsDoc(): Promise<string> {
   const results = readFileSync(new URL('bugs.json', import.meta.url), 'utf8');
   const bugs = bugList();
-  return bugsPage(bugs, JSON.parse(results) as HuntedBugs, await bugExamples(bugs));
+  return renderBugTable(bugs, JSON.parse(results) as HuntedBugs, await bugExamples(bugs));
 }
 
 if (import.meta.main) {

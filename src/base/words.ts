@@ -65,7 +65,7 @@ a client on n2 writes k1: n2 is the coordinator, n1 and n3 are followers
 
 crash, crashed
 An anomaly in which a node exits unexpectedly. It makes the run invalid, and the summary quotes the end of the node's log. Jepsen also uses "crashed" for an indeterminate operation, which hermes records as info.
-✘ invalid   crash: n2 exited unexpectedly with code 255
+✘ invalid   n2 crashed
 
 disconnect
 A fault that resets the TCP connections between replicas without blocking new ones. Messages in flight are lost, which tests the protocol's retransmission.
@@ -77,7 +77,7 @@ hermes fuzz --nemesis disk:full
 
 divergent, divergence
 An anomaly in which replicas hold different values for a key after all faults are healed. It is reported even if no client observed the difference. The evidence lists the value and timestamp on each node.
-✘ invalid   divergent: key k3 is 9 on n1 and n3, 4 on n2
+✘ invalid   key 3: the replicas differ after all faults were healed
 
 edge, edges, dependency, cycle, ww, wr, rw, serial order
 A dependency that orders one transaction before another. The second transaction either overwrote a write of the first (ww), read a write of the first (wr), or overwrote a value that the first had read (rw). If the dependencies contain no cycle, the transactions have a serial order.
@@ -322,7 +322,7 @@ A consistency model in which transactions see only committed writes. It is the d
 hermes check txns.edn --consistency-models read-committed
 
 recorder
-The component that records the invocation and completion of each operation. Delays in its event loop inflate the recorded latencies, and the summary warns you when that happens. Such delays do not affect the order of events or the verdict.
+The component that records the invocation and completion of each operation. Delays in its event loop inflate the recorded latencies, and --verbose reports them if they are significant. Such delays do not affect the order of events or the verdict.
 hermes fuzz --verbose
 
 register

@@ -1,0 +1,53 @@
+/** Generates `docs/reference/bugs.md` from the list of injectable bugs and the results of `npm run bugs`. */
+import type { ListedBug } from '../src/kv/bugs/bug-list.ts';
+import type { BugExamples, HuntedBugs } from '../src/kv/bugs/bug-page.ts';
+import type { Caught } from '../src/kv/bugs/hunt-bug.ts';
+import { table } from './checks-page.ts';
+
+const INTRODUCTION = `# Injectable bugs
+
+Each bug disables one rule of a protocol in the built-in store. Every command that runs replicas accepts \`--bug\` with a bug's
+number or name, and \`hermes fuzz --bug\` also selects the workload and faults that the bug needs, unless you override them.
+
+The prefix of the number identifies the protocol: M for Hermes, A for ABD, C for CRAQ, R for Raft, P for Multi-Paxos and Z for
+ZAB. The column *Detected by* lists the methods that found the bug in the last run of \`npm run bugs\`:
+
+- *explorer*: \`hermes explore\`, with the configuration in parentheses
+- *simulator*: \`hermes fuzz --runtime sim\`, which also checks the protocol's invariants
+- *history*: the same simulation, using only the clients' history
+- *real cluster*: \`hermes fuzz --runtime process\`
+
+A method that is not listed was either not tried or did not find the bug within its time limit. [bugs.json](../bugs.json) records
+the number of states, seeds or runs that each attempt took, and the hardware. \`hermes bugs\` prints the smallest known example of
+each bug, and explains why a method cannot find it.
+`;
+
+/** Returns the page as Markdown. The links in `examples` must be relative to `docs/`. */
+export function renderBugTable(
+  bugs: readonly ListedBug[],
+  results: HuntedBugs,
+  examples: BugExamples,
+): string {
+  const rows = bugs.map((bug) => [
+    bug.zoo,
+    `\`${bug.name}\``,
+    bug.breaks,
+    bug.anomaly,
+    listMethods(bug, results.bugs[bug.zoo] ?? {}).join(', '),
+    (examples[bug.zoo] ?? []).join(', ').replaceAll('](../', '](../../'),
+  ]);
+  const head = ['Bug', 'Name', 'Mistake', 'Effect', 'Detected by', 'Example'];
+  return [INTRODUCTION, ...table(head, rows), ''].join('\n');
+}
+
+function listMethods(bug: ListedBug, { explore, sim, clients, real }: Caught): string[] {
+  const attempts = [
+    [`explorer (\`${bug.explore}\`)`, explore],
+    ['simulator', sim],
+    ['history', clients],
+    ['real cluster', real],
+  ] as const;
+  return attempts.flatMap(([name, result]) =>
+    result === undefined || 'tried' in result ? [] : [name],
+  );
+}
